@@ -57,9 +57,34 @@ func (c *Client) Dates(ctx context.Context, e *view.Event, opts ...ReadOption) (
 	return dates, nil
 }
 
-// Events returns all events of the cluster, ordered by id. The client remembers their shards.
+// Events returns all events of the cluster, ordered by id. That includes those of past years, so its cost grows with the
+// site's age: prefer FindEvents or EventPage. The client remembers the events' shards.
 func (c *Client) Events(ctx context.Context, opts ...ReadOption) ([]holdfast.EventSummary, error) {
-	return c.conn().Events(ctx, conn.ReadOptions(opts)...)
+	return c.FindEvents(ctx, holdfast.EventFilter{}, opts...)
+}
+
+// FindEvents returns the events that a filter selects, from as many pages as that takes.
+func (c *Client) FindEvents(
+	ctx context.Context, filter holdfast.EventFilter, opts ...ReadOption,
+) ([]holdfast.EventSummary, error) {
+	return c.conn().FindEvents(ctx, filter, conn.ReadOptions(opts)...)
+}
+
+// EventPage returns one page of the events that a filter selects. It costs as much as that page.
+func (c *Client) EventPage(
+	ctx context.Context, filter holdfast.EventFilter, opts ...ReadOption,
+) (holdfast.EventPage, error) {
+	return c.conn().EventPage(ctx, filter, conn.ReadOptions(opts)...)
+}
+
+// EventChanges returns how the list of events has changed since it had the version of an EventPage, or of an earlier
+// call. A program that keeps a copy of the list calls it regularly. An organization's users may not call it.
+func (c *Client) EventChanges(
+	ctx context.Context, since holdfast.EventListVersion, opts ...ReadOption,
+) (holdfast.EventChanges, error) {
+	changes, err := conn.AskDirectory(ctx, c, query.EventChanges, since, conn.ReadOptions(opts)...)
+	c.conn().CacheEvents(changes.Changed...)
+	return changes, err
 }
 
 // Picture downloads an event's picture. It returns an error of kind holdfast.NotFound if no picture has been uploaded.

@@ -230,16 +230,15 @@ func (e *event) codeView(c accesscode.Code) holdfast.Code {
 // Codes returns the access codes of an event in the order of creation.
 func (sv *StateView) Codes(event holdfast.EventID) iter.Seq[holdfast.Code] {
 	return func(yield func(holdfast.Code) bool) {
-		for _, e := range sv.state.events {
-			if e.id != event {
-				continue
-			}
-			elsewhere := sv.state.accessCodes.UsesIn(e.otherDates)
-			for found := range sv.state.accessCodes.OfEvent(e.index) {
-				found.Uses += elsewhere[found.Hash]
-				if !yield(e.codeView(found)) {
-					return
-				}
+		e := sv.event(event)
+		if e == nil {
+			return
+		}
+		elsewhere := sv.state.accessCodes.UsesIn(e.otherDates)
+		for found := range sv.state.accessCodes.OfEvent(e.index) {
+			found.Uses += elsewhere[found.Hash]
+			if !yield(e.codeView(found)) {
+				return
 			}
 		}
 	}

@@ -78,7 +78,7 @@ func staffHoldID(c *command.StaffHold) holdfast.HoldID { return cmp.Or(c.Hold, h
 // checkStaffMaySell returns OK from an event's publication to its end, unless its sale is paused. An event without a date
 // ends when its sale closes.
 func (m *Machine) checkStaffMaySell(e *event) holdfast.Outcome {
-	_, published := m.Listing(e.id)
+	published := e.isPublished()
 	switch closed := e.saleState == holdfast.SaleClosed; {
 	case closed && (e.life.Over || e.endMs() == 0 || e.spec.Status == eventspec.StatusCancelled):
 		return holdfast.EventClosed

@@ -2,7 +2,11 @@ package fsm
 
 import (
 	"bytes"
+	"maps"
 	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // checkByEvent checks that the indexes of byevent.go find exactly what a scan of the whole shard finds.
@@ -36,6 +40,7 @@ func (c *checker) checkByEvent() {
 		e := s.eventOfManualRefund(&s.manualRefunds[i])
 		manualRefunds[e] = append(manualRefunds[e], uint32(i))
 	}
+	c.checkShowIndexes()
 	for _, e := range s.events {
 		c.require(slices.Equal(e.manualRefunds, manualRefunds[e]), RuleIndex,
 			"%s has a wrong list of manual refunds", e.id)
@@ -45,4 +50,13 @@ func (c *checker) checkByEvent() {
 		c.require(slices.Equal(s.effectLists.Slots(e.effects), effects[e.index]), RuleIndex,
 			"%s has a wrong list of effects", e.id)
 	}
+}
+
+// checkShowIndexes checks the lists of each show's dates against the events.
+func (c *checker) checkShowIndexes() {
+	shows := c.state.datesByShow()
+	c.require(maps.EqualFunc(c.datesByShow, shows, slices.Equal), RuleIndex, "the index of shows is wrong")
+	maps.DeleteFunc(shows, func(_ eventspec.ShowKey, dates []holdfast.EventID) bool { return len(dates) == 1 })
+	c.require(c.offloaded || maps.EqualFunc(c.state.shows, shows, slices.Equal), RuleIndex,
+		"the table of shows with several dates is wrong")
 }

@@ -23,13 +23,13 @@ func TestScheduleOfADraftStartsWhenItIsPublished(t *testing.T) {
 	for range 50 {
 		s.wait(500)
 	}
-	_, published := s.m.Listing(theEvent)
+	published := s.m.event(theEvent).isPublished()
 	if published || s.m.event(theEvent).saleState != holdfast.SaleDraft ||
 		len(s.m.EventsWithQueue()) > 0 {
 		t.Error("the draft is visible, on sale, or has a queue")
 	}
 	s.must(holdfast.OK, &command.PublishEvent{})
-	if _, published := s.m.Listing(theEvent); !published || s.m.event(theEvent).saleState != holdfast.SaleOpen {
+	if published := s.m.event(theEvent).isPublished(); !published || s.m.event(theEvent).saleState != holdfast.SaleOpen {
 		t.Error("the event is not visible, or its sale is not open although its time has come")
 	}
 }
@@ -63,7 +63,7 @@ func TestOpeningADraftPublishesIt(t *testing.T) {
 		s := newShard(t)
 		s.must(holdfast.OK, &command.PutEvent{Spec: draft()})
 		s.must(holdfast.OK, open)
-		if _, published := s.m.Listing(theEvent); !published || s.m.event(theEvent).version != 2 {
+		if published := s.m.event(theEvent).isPublished(); !published || s.m.event(theEvent).version != 2 {
 			t.Errorf("%s: the event is not visible, or watchers do not notice", name)
 		}
 	}
@@ -87,7 +87,7 @@ func TestOnlyUnusedDraftsCanBeDeleted(t *testing.T) {
 		&command.Allocate{Allocation: "public", Seats: []holdfast.SeatIndex{0}}} {
 		s.must(holdfast.EventUnknown, c)
 	}
-	if _, published := s.m.Listing(theEvent); published {
+	if published := s.m.event(theEvent).isPublished(); published {
 		t.Error("the deleted event is visible")
 	}
 

@@ -16,22 +16,6 @@ func (m *Machine) Spec(id holdfast.EventID) *eventspec.Spec {
 	return nil
 }
 
-// Listing returns the details shown in event lists: the event's current title and whether it is published.
-func (m *Machine) Listing(id holdfast.EventID) (title string, published bool) {
-	if cold := m.Cold(id); cold != nil {
-		return cold.Title, cold.Published
-	}
-	e := m.event(id)
-	if e == nil {
-		return "", false
-	}
-	queue := holdfast.QueueUnopened
-	if e.queue != nil {
-		queue = e.queue.state
-	}
-	return e.spec.Title, e.spec.Published(e.saleState, queue)
-}
-
 // putEvent creates an event or applies a new description to it.
 func (m *Machine) putEvent(c *command.PutEvent) holdfast.Outcome {
 	switch e := m.event(c.Event); {
@@ -59,7 +43,7 @@ func (m *Machine) createEvent(id holdfast.EventID, expectedVersion uint32, spec 
 		return holdfast.EventUnknown
 	case !spec.IsAsWritten():
 		return holdfast.EventConflict
-	case m.eventCount() >= m.limit(holdfast.EventsPerShardMax):
+	case len(m.state.events) >= m.limit(holdfast.EventsInMemoryMax):
 		return holdfast.EventsFull
 	}
 
@@ -73,9 +57,7 @@ func (m *Machine) createEvent(id holdfast.EventID, expectedVersion uint32, spec 
 	e.life.FirstDate = m.firstDateOf(spec.ShowKey())
 	m.state.events = append(m.state.events, e)
 	m.eventIndex[id] = e.index
-	if e.life.FirstDate != 0 {
-		m.linkDates()
-	}
+	m.addDate(e)
 	m.announce(e)
 	return holdfast.OK
 }

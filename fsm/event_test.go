@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"fmt"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -78,25 +77,6 @@ func TestHeldSeatKeepsItsPriceWhenTheEventChanges(t *testing.T) {
 	swap := &command.Swap{Buyer: buyerNo(1), Hold: old.Hold,
 		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Count: 2, Seats: []holdfast.SeatIndex{0, 1}}}}
 	equal(t, "amount with one more seat", s.must(holdfast.OK, swap).Amount, eur(5001))
-}
-
-func TestEventsPerShardAreLimited(t *testing.T) {
-	s := newShard(t)
-	spec := eventspec.Spec{Name: "small", Currency: "eur", Tiers: []eventspec.Tier{{Name: "one"}},
-		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1}}}
-	var cmds []command.Command
-	for i := range holdfast.EventsPerShardMax {
-		spec.Name = fmt.Sprint("small-", i)
-		cmds = append(cmds, &command.PutEvent{Header: command.Header{Event: holdfast.EventID(i + 1)}, Spec: spec})
-	}
-	for _, r := range s.entry(0, cmds...) {
-		equal(t, "outcome", r.Outcome, holdfast.OK)
-	}
-	s.must(holdfast.OK, &command.PutEvent{Header: command.Header{Event: holdfast.EventsPerShardMax}, Spec: spec})
-	spec.Name = "one-more"
-	next := command.Header{Event: holdfast.EventsPerShardMax + 1}
-	s.must(holdfast.EventUnknown, &command.PutEvent{Header: next, ExpectedVersion: 1, Spec: spec})
-	s.must(holdfast.EventsFull, &command.PutEvent{Header: next, Spec: spec})
 }
 
 // Before its sale or queue has opened, PutEvent can change everything about an event except its name.

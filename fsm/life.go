@@ -147,8 +147,10 @@ func (m *Machine) deleteEvent(c *command.DeleteEvent) holdfast.Outcome {
 
 	e.saleState = holdfast.SaleClosed
 	e.life = eventLife{Refusals: e.life.Refusals}
+	show := e.spec.ShowKey()
 	m.applyUpdate(e, u)
-	m.linkDates()
+	m.removeDate(show, e.id)
+	m.linkDates(e)
 	return holdfast.OK
 }
 

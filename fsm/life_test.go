@@ -172,7 +172,7 @@ func TestHiddenEventDoesNotBecomeVisibleByEnding(t *testing.T) {
 	dated(&spec)
 	s.must(holdfast.OK, &command.PutEvent{Spec: spec})
 	s.at(2 * day)
-	_, published := s.m.Listing(theEvent)
+	published := s.m.event(theEvent).isPublished()
 	equal(t, "published", published, false)
 	s.must(holdfast.OK, &command.DeleteEvent{})
 }

@@ -50,6 +50,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/pictures"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/changelog"
 	"github.com/holdfast-db/holdfast/internal/state/container"
 	"github.com/holdfast-db/holdfast/internal/state/seating"
 )
@@ -58,7 +59,7 @@ import (
 type Config struct {
 	Shard       holdfast.ShardID // the shard's number, which is reported in command results
 	OutcomesMax int              // how many command outcomes the deduplication table keeps; 0: OutcomesMaxDefault
-	// TablesMax, if not 0, lowers limits so that tests can reach them. It is the most events of the shard, and the most
+	// TablesMax, if not 0, lowers limits so that tests can reach them. It is the most events in memory, and the most
 	// access codes, join batches and waitlist entries of an event. The shard stores one picture fewer, and
 	// four times as many scans of an event. Use 2 or more.
 	TablesMax int
@@ -84,7 +85,8 @@ type Machine struct {
 	state state // everything that a snapshot stores
 
 	// Lookup tables, derived from the state. A container.Index maps a key to a slot: the row number of a record.
-	eventIndex                 map[holdfast.EventID]uint16 // position in state.events
+	eventIndex                 map[holdfast.EventID]uint16              // position in state.events
+	datesByShow                map[eventspec.ShowKey][]holdfast.EventID // as state.shows, but with the shows of one date too
 	holdByID                   container.Index
 	buyerByID                  container.Index // by event and buyer ID
 	orderByCode                container.Index // by event and order code
@@ -115,6 +117,9 @@ type Machine struct {
 	// The remaining fields can differ between replicas, or matter only while an entry is applied.
 
 	expiredHoldCount uint64 // number of holds that expired since New or Restore
+
+	listingChanges  *changelog.Log                      // see listing.go
+	listingVersions map[holdfast.EventID]listingVersion // of each event's last entry there
 
 	hashSeed uint64 // seed of the lookup tables; it affects their layout, but no result
 
@@ -206,12 +211,27 @@ type StateView struct {
 	shard holdfast.ShardID
 	state state
 	pin   *container.Pin
+	// main is the event that the view was made for, or nil if it has the whole shard. See StateViewOf.
+	main *event
 }
 
 // StateView returns a view of the current state. The caller must release it.
 func (m *Machine) StateView() *StateView {
 	pin := &container.Pin{}
-	return &StateView{shard: m.shard, state: m.state.freeze(pin), pin: pin}
+	return &StateView{shard: m.shard, state: m.state.freeze(pin, m.state.events), pin: pin}
+}
+
+// StateViewOf returns a view for reads of one event. It has only the dates of that event's show, so its cost does not
+// depend on the shard's other events, and it cannot be written as a snapshot. For the id 0, or for an event that is not
+// in memory, it is the same as StateView.
+func (m *Machine) StateViewOf(id holdfast.EventID) *StateView {
+	e := m.event(id)
+	if e == nil {
+		return m.StateView()
+	}
+	pin := &container.Pin{}
+	state := m.state.freeze(pin, m.state.showOf(e))
+	return &StateView{shard: m.shard, state: state, pin: pin, main: state.events[e.index]}
 }
 
 // Release ends the use of the view. It may be called more than once and from any goroutine.
@@ -283,6 +303,7 @@ func (e *event) isAccessible(allocation holdfast.AllocationIndex) bool {
 // publishEventChange tells watchers, such as frontends, about a change to the event as a whole, not to one seat.
 func (m *Machine) publishEventChange(e *event) {
 	e.revision++
+	m.noteListing(e)
 	m.output.changes = append(m.output.changes, Change{
 		Event:    e.id,
 		Revision: e.revision,

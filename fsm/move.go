@@ -74,6 +74,7 @@ func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
 	m.state.orderIndex.Remove(m.state.indexOf(e, false))
 	move.Organization = e.spec.Organization
 	move.Data = m.extractEvent(e, move.To, ofEvent)
+	m.removeDate(e.spec.ShowKey(), e.id)
 	m.state.moves = m.state.moves.With(move)
 	return holdfast.OK
 }
@@ -85,6 +86,7 @@ func (m *Machine) extractEvent(e *event, to holdfast.ShardID, audit auditlog.Log
 	// Skip a revision number. The gap makes watchers reload the event, and so discover that it has left.
 	e.revision++
 	m.publishEventChange(e)
+	m.noteDeparture(e)
 
 	old := m.state
 	others := slices.DeleteFunc(slices.Clone(m.state.events), func(x *event) bool { return x == e })
@@ -103,6 +105,7 @@ func (m *Machine) extractEvent(e *event, to holdfast.ShardID, audit auditlog.Log
 	m.state.moves = old.moves
 	m.state.cold = old.cold
 	m.state.orderIndex = old.orderIndex
+	m.state.shows = old.shows
 	m.state.requestOutcomes.SetSeed(m.hashSeed)
 	m.state.accessCodes.SetSeed(m.hashSeed)
 	m.state.takeEvents(&old, others...)
@@ -205,6 +208,7 @@ func (m *Machine) adoptEvent(from *Machine, id holdfast.EventID) {
 		m.state.audit.Add(r)
 	}
 	m.rebuildIndexes(m.hashSeed)
+	m.addDate(e)
 	m.changeTerms(e) // a phase may have begun during the move
 	m.markOffersDue(e)
 	m.publishEventChange(e)
@@ -227,7 +231,7 @@ func (m *Machine) sharesIDs(other *Machine) bool {
 
 // CanImportEvent reports whether the shard has room for one more event and one more picture.
 func (m *Machine) CanImportEvent() bool {
-	return m.eventCount() < m.limit(holdfast.EventsPerShardMax) && m.state.pictures.Len() < m.picturesMax()
+	return len(m.state.events) < m.limit(holdfast.EventsInMemoryMax) && m.hasRoomForPicture()
 }
 
 // Moves returns the latest move of each event that has moved to or from this shard.

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -32,16 +33,13 @@ type ColdEvent struct {
 	// the parts that a reload has brought so far. It must not be modified.
 	Data []byte
 
-	Title     string
-	Published bool
-	Sold      int // units
-	// Units, AccessCodes and SpecBytes still count against the organization's quotas, because the event can return.
-	Units, AccessCodes, SpecBytes int
-	OffloadedMs                   int64 // wall clock of the OffloadEvent command
-	closedMs                      int64 // wall clock since which the sale is known to be closed
-	indexed                       indexedEvent
-	show                          eventspec.ShowKey
-	firstDate                     holdfast.EventID // see eventLife
+	Listing
+	Sold        int   // units
+	OffloadedMs int64 // wall clock of the OffloadEvent command
+	closedMs    int64 // wall clock since which the sale is known to be closed
+	indexed     indexedEvent
+	show        eventspec.ShowKey
+	firstDate   holdfast.EventID // see eventLife
 }
 
 // Export returns the event's export if the state has all of it, and otherwise nil.
@@ -108,8 +106,9 @@ type ColdChanges struct {
 // ColdChanges returns what the last call to Apply asks for.
 func (m *Machine) ColdChanges() ColdChanges { return m.output.cold }
 
-// eventCount counts offloaded events too, so that there is always room to reload one.
-func (m *Machine) eventCount() int { return len(m.state.events) + len(m.state.cold) }
+// eventIndexes is how many events a shard's memory can have, because records name their event in 16 bits. Only reloads
+// go beyond holdfast.EventsInMemoryMax, so an offloaded event can return to a shard that takes no new ones.
+const eventIndexes = math.MaxUint16
 
 // offloadEvent replaces a finished event by its export. Its records in the audit log stay.
 func (m *Machine) offloadEvent(c *command.OffloadEvent) holdfast.Outcome {
@@ -119,7 +118,7 @@ func (m *Machine) offloadEvent(c *command.OffloadEvent) holdfast.Outcome {
 		return holdfast.OK
 	case e == nil:
 		return holdfast.EventUnknown
-	case !m.showIsFinished(e, m.eventsWithPendingWork()):
+	case !m.showCanBeOffloaded(e):
 		return holdfast.EventNotFinished
 	case m.state.pausedAfterRestore:
 		return holdfast.PaymentsPaused
@@ -130,67 +129,89 @@ func (m *Machine) offloadEvent(c *command.OffloadEvent) holdfast.Outcome {
 	if e.life.Over {
 		cold.closedMs = e.endMs()
 	}
-	cold.Title, cold.Published = m.Listing(e.id)
-	cold.Units = e.spec.Units()
-	cold.AccessCodes = m.CodeCount(e.id)
-	cold.SpecBytes = len(e.spec.Append(nil))
+	cold.Listing = e.listing()
+	cold.Performers = ""
 	cold.indexed = m.state.indexForOffload(e)
 	cold.Data = m.extractEvent(e, m.shard, auditlog.Log{})
 	cold.Hash = sha256.Sum256(cold.Data)
 	cold.Bytes = len(cold.Data)
 	m.state.cold = m.state.cold.with(cold)
 	m.output.cold.Offloaded = true
-	m.linkDates()
 	return holdfast.OK
 }
 
-// isFinished reports whether the event sells nothing more, and is small enough for an export. An event without a date
-// is finished once its sale is closed.
+// isFinished reports whether the event sells nothing more. An event without a date is finished once its sale is closed.
 func (e *event) isFinished() bool {
 	return e.saleState == holdfast.SaleClosed && e.spec.Status != eventspec.StatusDeleted &&
-		(e.life.Over || e.endMs() == 0 || e.spec.Status == eventspec.StatusCancelled) &&
-		e.holdCount == 0 && len(e.orders) <= moveRecordsMax && !e.orderSweeps.running()
+		(e.life.Over || e.endMs() == 0 || e.spec.Status == eventspec.StatusCancelled)
 }
 
-// eventsWithPendingWork tells, for each index in state.events, whether the event has an effect, a deadline of an unpaid
-// order, or an open dispute. It takes time in proportion to the shard's orders.
-func (m *Machine) eventsWithPendingWork() []bool {
-	pending := make([]bool, len(m.state.events))
-	for _, x := range m.state.effects.All() {
-		pending[x.Event] = true
+// mustStayInMemory reports whether a finished event is too large for an export, or has pending work: a hold, an effect,
+// a deadline of an unpaid order, or an open dispute. It takes time in proportion to the event's orders.
+func (m *Machine) mustStayInMemory(e *event) bool {
+	if e.holdCount > 0 || len(e.orders) > moveRecordsMax || e.orderSweeps.running() || !e.effects.Empty() {
+		return true
 	}
-	for _, h := range m.state.holds.All() {
-		pending[h.Event] = pending[h.Event] || h.Deadline != 0
+	for _, o := range m.state.ordersOf(e) {
+		if m.state.holds.At(o.Hold).Deadline != 0 {
+			return true
+		}
 	}
-	for _, p := range m.state.payments.All() {
-		pending[p.Event] = pending[p.Event] || p.Dispute == holdfast.DisputeOpened
+	for _, p := range m.state.paymentsOf(e) {
+		if p.Dispute == holdfast.DisputeOpened {
+			return true
+		}
 	}
-	return pending
+	return false
 }
 
-// reloadedStayMs is the longest time for which a reloaded event stays in memory, if it has no pending work.
-const reloadedStayMs = 60 * 60 * 1000
+const (
+	// reloadedStayMs is the longest time for which a reloaded event stays in memory, if it has no pending work.
+	reloadedStayMs = 60 * 60 * 1000
+	// crowdedStayMs takes the place of the usual times while a shard is crowded.
+	crowdedStayMs = 60 * 1000
 
-// DueForOffload returns the events that OffloadEvent would accept and that ended at least afterMs before the wall
-// clock nowMs. An event that was reloaded is due again after an hour, or after afterMs if that is shorter.
-func (m *Machine) DueForOffload(nowMs, afterMs int64) (due []holdfast.EventID) {
-	var pending []bool
+	// A shard is crowded if the finished events in its memory exceed one of these numbers. They count against no limit
+	// and no quota, so it is the offload that bounds their memory, and the time of whatever walks over the events.
+	finishedInMemory      = 256
+	finishedUnitsInMemory = 4 * holdfast.UnitsPerEventMax
+)
+
+// NextOffload returns an event that OffloadEvent would accept and that ended at least afterMs before the wall clock
+// nowMs, or 0 if there is none. An event that was reloaded is due again after an hour, or after afterMs if that is shorter.
+// While the shard is crowded, every finished event is due a minute after its end or its reload, the oldest first.
+func (m *Machine) NextOffload(nowMs, afterMs int64) holdfast.EventID {
+	if m.state.pausedAfterRestore {
+		return 0
+	}
+	var finished []*event
+	units := 0
 	for _, e := range m.state.events {
-		isOld := e.life.Over && e.endMs()+afterMs <= nowMs
+		if e.isFinished() {
+			finished = append(finished, e)
+			units += e.units.Len()
+		}
+	}
+	crowded := len(finished) > finishedInMemory || units > finishedUnitsInMemory ||
+		m.state.pictures.Len()-m.picturesInUse() > m.picturesMax()
+	if crowded {
+		afterMs = min(afterMs, crowdedStayMs)
+	}
+	slices.SortStableFunc(finished, func(a, b *event) int {
+		return cmp.Compare(max(a.endMs(), a.life.ReloadedMs), max(b.endMs(), b.life.ReloadedMs))
+	})
+	for _, e := range finished {
+		isOld := crowded // for an event that was cancelled, or has no date
 		if e.life.ReloadedMs != 0 {
 			isOld = e.life.ReloadedMs+min(afterMs, reloadedStayMs) <= nowMs
+		} else if e.life.Over {
+			isOld = e.endMs()+afterMs <= nowMs
 		}
-		if !isOld || !e.isFinished() || m.state.pausedAfterRestore {
-			continue
-		}
-		if pending == nil {
-			pending = m.eventsWithPendingWork()
-		}
-		if m.showIsFinished(e, pending) {
-			due = append(due, e.id)
+		if isOld && m.showCanBeOffloaded(e) {
+			return e.id
 		}
 	}
-	return due
+	return 0
 }
 
 // finishOffload deletes the export from the state, or the parts that an interrupted reload has left.
@@ -230,7 +251,7 @@ func (m *Machine) reloadEvent(c *command.ReloadEvent) holdfast.Outcome {
 	if isDue(cold.OffloadedMs+holdfast.IdempotencyKeyLife.Milliseconds(), m.state.wallMs) {
 		from.state.requestOutcomes = dedup.NewRequests()
 	}
-	if !m.state.accessCodes.CanAddAll(&from.state.accessCodes) {
+	if !m.state.accessCodes.CanAddAll(&from.state.accessCodes) || len(m.state.events) == eventIndexes {
 		return holdfast.EventsFull
 	}
 	m.state.cold = m.state.cold.without(c.Event)
@@ -327,9 +348,9 @@ func (t coldEvents) write(f *frame.Writer) {
 		f.Bytes(c.Hash[:])
 		f.U32(uint32(c.Bytes))
 		f.Bool(c.Published)
-		for _, n := range []int{c.Sold, c.Units, c.AccessCodes, c.SpecBytes} {
-			f.U32(uint32(n))
-		}
+		f.U32(uint32(c.Sold))
+		f.U64(uint64(c.StartsMs))
+		f.U64(uint64(c.EndsMs))
 		f.U64(uint64(c.OffloadedMs))
 		f.U64(uint64(c.closedMs))
 		f.U32(uint32(c.firstDate))
@@ -337,7 +358,7 @@ func (t coldEvents) write(f *frame.Writer) {
 		f.U32(uint32(len(c.Data)))
 		f.Long([]byte(c.Title))
 		f.Long(c.Data)
-		for _, name := range []string{c.show.Organization, c.show.Name} {
+		for _, name := range []string{c.show.Organization, c.show.Name, c.TimeZone, c.Venue} {
 			f.Record()
 			f.U32(uint32(len(name)))
 			f.Long([]byte(name))
@@ -348,15 +369,15 @@ func (t coldEvents) write(f *frame.Writer) {
 
 // readColdEvents reads the part that coldEvents.write has written. The events in memory must have been read.
 func (s *state) readColdEvents(f *frame.Reader) {
-	for range f.Count("offloaded events", holdfast.EventsPerShardMax-len(s.events)) {
+	for range f.Count("offloaded events", holdfast.EventsMax) {
 		c := &ColdEvent{Event: holdfast.EventID(f.U32())}
 		f.Bytes(c.Hash[:])
 		c.Bytes = f.Count("bytes of an export", moves.DataBytesMax)
 		c.Published = f.Bool()
 		c.Sold = int(f.U32())
-		c.Units = int(f.U32())
-		c.AccessCodes = int(f.U32())
-		c.SpecBytes = int(f.U32())
+		c.Finished = true
+		c.StartsMs = int64(f.U64())
+		c.EndsMs = int64(f.U64())
 		c.OffloadedMs = int64(f.U64())
 		c.closedMs = int64(f.U64())
 		c.firstDate = holdfast.EventID(f.U32())
@@ -364,7 +385,7 @@ func (s *state) readColdEvents(f *frame.Reader) {
 		data := f.Count("bytes of an export", c.Bytes)
 		c.Title = string(f.Long(title))
 		c.Data = f.Long(data)
-		for _, name := range []*string{&c.show.Organization, &c.show.Name} {
+		for _, name := range []*string{&c.show.Organization, &c.show.Name, &c.TimeZone, &c.Venue} {
 			*name = string(f.Long(f.Count("bytes of a name", eventspec.DetailBytesMax)))
 		}
 		c.indexed.read(f)

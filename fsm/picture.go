@@ -16,10 +16,31 @@ func (m *Machine) putPicture(c *command.PutPicture) holdfast.Outcome {
 		return holdfast.EventUnknown
 	case e.spec.Details.Picture.Hash != sha256.Sum256(c.Data):
 		return holdfast.EventChanged
-	case m.Picture(e.id) == nil && m.state.pictures.Len() >= m.picturesMax(), !m.state.pictures.Put(c.Data):
+	case m.Picture(e.id) == nil && !m.hasRoomForPicture():
 		return holdfast.PicturesFull
 	}
+	m.state.pictures.Put(c.Data)
 	return holdfast.OK
+}
+
+// picturesInMemoryFactor limits all pictures in memory to this multiple of the limit for unfinished events. That is
+// reached only if finished events cannot be offloaded.
+const picturesInMemoryFactor = 8
+
+// hasRoomForPicture reports whether the shard takes a new picture. That of a reloaded event needs no room.
+func (m *Machine) hasRoomForPicture() bool {
+	return m.picturesInUse() < m.picturesMax() && m.state.pictures.Len() < picturesInMemoryFactor*m.picturesMax()
+}
+
+// picturesInUse counts the different pictures of the events that are not finished.
+func (m *Machine) picturesInUse() int {
+	inUse := map[[32]byte]bool{}
+	for _, e := range m.state.events {
+		if hash := e.spec.Details.Picture.Hash; !e.isFinished() && m.state.pictures.Get(hash) != nil {
+			inUse[hash] = true
+		}
+	}
+	return len(inUse)
 }
 
 // removeUnusedPicture deletes a picture unless an event still uses it.

@@ -71,4 +71,12 @@ func TestPicturesAreLimited(t *testing.T) {
 		}
 		s.must(want, &command.PutPicture{Header: at, Data: data})
 	}
+
+	// The picture of a finished event makes room, and returns with its event to the shard that is full again.
+	s.finish(1)
+	last := command.Header{Event: pictures.Max + 1}
+	s.must(holdfast.OK, &command.PutPicture{Header: last, Data: fmt.Append(nil, "picture ", pictures.Max)})
+	s.offload(1)
+	s.reload(1)
+	equal(t, "the picture after a reload", string(s.m.Picture(1)), "picture 0")
 }

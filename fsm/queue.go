@@ -274,10 +274,8 @@ func (m *Machine) fillLeaveQueueResult(c *command.LeaveQueue, o holdfast.Outcome
 
 // DrawRecord returns the public record of an event's draw, or the part of it that is public so far.
 func (sv *StateView) DrawRecord(id holdfast.EventID) (*draw.Record, bool) {
-	for _, e := range sv.state.events {
-		if e.id == id && e.queue != nil {
-			return e.drawRecord(), true
-		}
+	if e := sv.event(id); e != nil && e.queue != nil {
+		return e.drawRecord(), true
 	}
 	return nil, false
 }

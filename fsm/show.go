@@ -19,32 +19,80 @@ import (
 // no deleted ones. It is replaced, never changed, so views can share it.
 type showTable map[eventspec.ShowKey][]holdfast.EventID
 
-// linkDates recomputes state.shows and each event's otherDates.
-func (m *Machine) linkDates() {
-	shows := showTable{}
-	for _, e := range m.state.events {
-		key := e.spec.ShowKey()
-		if e.spec.Status != eventspec.StatusDeleted {
+// indexShows computes Machine.datesByShow and state.shows from the events. Call linkDates afterwards.
+func (m *Machine) indexShows() {
+	m.datesByShow = m.state.datesByShow()
+	m.state.shows = showTable{}
+	for key, dates := range m.datesByShow {
+		if len(dates) > 1 {
+			m.state.shows[key] = dates
+		}
+	}
+}
+
+// datesByShow looks at every event of the shard, offloaded ones too.
+func (s *state) datesByShow() map[eventspec.ShowKey][]holdfast.EventID {
+	shows := make(map[eventspec.ShowKey][]holdfast.EventID, len(s.events)+len(s.cold))
+	for _, cold := range s.cold {
+		shows[cold.show] = append(shows[cold.show], cold.Event)
+	}
+	for _, e := range s.events {
+		if key := e.spec.ShowKey(); e.spec.Status != eventspec.StatusDeleted {
 			shows[key] = append(shows[key], e.id)
 		}
 	}
-	for _, cold := range m.state.cold {
-		shows[cold.show] = append(shows[cold.show], cold.Event)
-	}
-	maps.DeleteFunc(shows, func(_ eventspec.ShowKey, dates []holdfast.EventID) bool {
+	for _, dates := range shows {
 		slices.Sort(dates)
-		return len(dates) == 1
-	})
+	}
+	return shows
+}
+
+// addDate adds an event that is new to the shard to its show.
+func (m *Machine) addDate(e *event) {
+	key := e.spec.ShowKey()
+	at, found := slices.BinarySearch(m.datesByShow[key], e.id)
+	if !found && e.spec.Status != eventspec.StatusDeleted {
+		m.setDates(key, slices.Insert(slices.Clone(m.datesByShow[key]), at, e.id))
+	}
+}
+
+// removeDate removes an event that is deleted, or leaves for another shard, from its show.
+func (m *Machine) removeDate(key eventspec.ShowKey, id holdfast.EventID) {
+	isDate := func(date holdfast.EventID) bool { return date == id }
+	m.setDates(key, slices.DeleteFunc(slices.Clone(m.datesByShow[key]), isDate))
+}
+
+func (m *Machine) setDates(key eventspec.ShowKey, dates []holdfast.EventID) {
+	m.datesByShow[key] = dates
+	if len(dates) == 0 {
+		delete(m.datesByShow, key)
+	}
+	if len(dates) <= 1 && m.state.shows[key] == nil {
+		return
+	}
+	shows := make(showTable, len(m.state.shows)+1)
+	maps.Copy(shows, m.state.shows)
+	shows[key] = dates
+	if len(dates) <= 1 {
+		delete(shows, key)
+	}
 	m.state.shows = shows
-	for _, e := range m.state.events {
-		e.otherDates = nil
-		e.hasColdDates = false
-		for _, id := range m.state.datesOf(e) {
-			if index, inMemory := m.eventIndex[id]; !inMemory {
-				e.hasColdDates = true
-			} else if id != e.id {
-				e.otherDates = append(e.otherDates, index)
-			}
+	for _, id := range dates {
+		if e := m.event(id); e != nil {
+			m.linkDates(e)
+		}
+	}
+}
+
+// linkDates recomputes an event's otherDates and hasColdDates.
+func (m *Machine) linkDates(e *event) {
+	e.otherDates = nil
+	e.hasColdDates = false
+	for _, id := range m.state.datesOf(e) {
+		if index, inMemory := m.eventIndex[id]; !inMemory {
+			e.hasColdDates = true
+		} else if id != e.id {
+			e.otherDates = append(e.otherDates, index)
 		}
 	}
 }
@@ -57,19 +105,25 @@ func (s *state) datesOf(e *event) []holdfast.EventID {
 	return s.shows[e.spec.ShowKey()]
 }
 
+// showOf returns the event, and the other dates of its show that are in memory.
+func (s *state) showOf(e *event) []*event {
+	dates := []*event{e}
+	for _, index := range e.otherDates {
+		dates = append(dates, s.events[index])
+	}
+	return dates
+}
+
 // firstDateOf returns the event with which a show began, or 0 if the shard has no date of it.
 func (m *Machine) firstDateOf(key eventspec.ShowKey) holdfast.EventID {
-	for _, e := range m.state.events {
-		if e.spec.Status != eventspec.StatusDeleted && e.spec.ShowKey() == key {
-			return cmp.Or(e.life.FirstDate, e.id)
-		}
+	dates := m.datesByShow[key]
+	if len(dates) == 0 {
+		return 0
 	}
-	for _, cold := range m.state.cold {
-		if cold.show == key {
-			return cmp.Or(cold.firstDate, cold.Event)
-		}
+	if e := m.event(dates[0]); e != nil {
+		return cmp.Or(e.life.FirstDate, e.id)
 	}
-	return 0
+	return cmp.Or(m.Cold(dates[0]).firstDate, dates[0])
 }
 
 // ticketsOnOtherDates returns how many tickets a buyer holds, is paying for or has bought for the show's other dates.
@@ -105,9 +159,9 @@ func (m *Machine) coldDatesFor(e *event, kind command.Kind) []holdfast.EventID {
 	})
 }
 
-// showIsFinished reports whether every date of the event's show is finished, and has no pending work. pending comes from
-// eventsWithPendingWork.
-func (m *Machine) showIsFinished(e *event, pending []bool) bool {
-	goesOn := func(index uint16) bool { return !m.state.events[index].isFinished() || pending[index] }
-	return !goesOn(e.index) && !slices.ContainsFunc(e.otherDates, goesOn)
+// showCanBeOffloaded reports whether every date of the event's show is finished, and has no pending work.
+func (m *Machine) showCanBeOffloaded(e *event) bool {
+	dates := m.state.showOf(e)
+	goesOn := func(date *event) bool { return !date.isFinished() }
+	return !slices.ContainsFunc(dates, goesOn) && !slices.ContainsFunc(dates, m.mustStayInMemory)
 }

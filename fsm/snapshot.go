@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/internal/moves"
 	"github.com/holdfast-db/holdfast/fsm/internal/orderindex"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/changelog"
 	"github.com/holdfast-db/holdfast/internal/state/container"
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 	"github.com/holdfast-db/holdfast/internal/state/invariant"
@@ -135,6 +136,7 @@ func Restore(cfg Config, r io.Reader) (*Machine, error) {
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "restore", Err: err,
 			Message: "the snapshot is inconsistent: take another one, or the snapshot of another member"}
 	}
+	m.indexShows()
 	m.rebuildIndexes(seed)
 	return m, nil
 }
@@ -182,7 +184,7 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 	s.wallMs = int64(f.U64())
 	s.buyerSweepCursor = f.U32()
 	s.commandOutcomes.Capacity = f.Count("entries of the deduplication table", math.MaxInt32)
-	events := f.Count("events", holdfast.EventsPerShardMax)
+	events := f.Count("events", eventIndexes)
 	s.clusterVersion = f.U8()
 	if s.clusterVersion > command.ClusterVersion {
 		f.Fail("cluster version %d, this build knows %d: upgrade this node", s.clusterVersion, command.ClusterVersion)
@@ -347,8 +349,12 @@ func New(cfg Config) *Machine {
 			endedHolds:      dedup.NewEndedHolds(),
 			orderIndex:      orderindex.New(),
 		},
-		eventIndex: map[holdfast.EventID]uint16{},
-		resales:    map[resaleSeat]uint32{},
+		eventIndex:  map[holdfast.EventID]uint16{},
+		datesByShow: map[eventspec.ShowKey][]holdfast.EventID{},
+		resales:     map[resaleSeat]uint32{},
+
+		listingChanges:  &changelog.Log{},
+		listingVersions: map[holdfast.EventID]listingVersion{},
 	}
 }
 
@@ -375,7 +381,9 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 		}
 		m.eventIndex[e.id] = e.index
 	}
-	m.linkDates()
+	for _, e := range m.state.events {
+		m.linkDates(e)
+	}
 	m.buyerByID = container.NewIndex(m.state.buyers.Len(), nil)
 	for slot, b := range m.state.buyers.All() {
 		m.buyerByID.Add(m.hashBuyer(b.Event, b.ID), slot)

@@ -84,17 +84,17 @@ const (
 )
 
 // freeze returns a read-only, copy-on-write view of the state. It is cheap: it copies one pointer per 256 KiB of
-// records, and one small struct per event. Until the reader releases pin, the machine copies each shared page before it
-// writes to it.
-func (s *state) freeze(pin *container.Pin) state {
+// records, and one struct for each of the given events. The view has nil in place of the others. Until the reader
+// releases pin, the machine copies each shared page before it writes to it.
+func (s *state) freeze(pin *container.Pin, events []*event) state {
 	view := *s
 	view.events = make([]*event, len(s.events))
-	for i, e := range s.events {
+	for _, e := range events {
 		frozen := *e
 		frozen.units = e.units.Freeze(pin)
 		frozen.queue = e.queue.freeze(pin)
 		frozen.scans = e.scans.Freeze(pin)
-		view.events[i] = &frozen
+		view.events[e.index] = &frozen
 	}
 	view.holds = s.holds.Freeze(pin)
 	view.orders = s.orders.Freeze(pin)

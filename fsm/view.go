@@ -89,11 +89,13 @@ func (m *Machine) Events() []view.Event {
 	return views
 }
 
-// Specs returns all events with only ID, Version and Spec filled in, which is cheaper than Events. The caller must not
+// Specs returns the unfinished events with only ID, Version and Spec filled in, which is cheaper than Events. The caller must not
 // modify the specs.
 func (m *Machine) Specs() (all []view.Event) {
 	for _, e := range m.state.events {
-		all = append(all, view.Event{EventRef: e.ref(), Version: e.version, Spec: *e.spec})
+		if !e.isFinished() {
+			all = append(all, view.Event{EventRef: e.ref(), Version: e.version, Spec: *e.spec})
+		}
 	}
 	return all
 }
@@ -227,7 +229,10 @@ func (s *state) orderView(slot uint32) holdfast.Order {
 
 // event returns the event with this id, or nil if the shard does not have it.
 func (sv *StateView) event(id holdfast.EventID) *event {
-	if i := slices.IndexFunc(sv.state.events, func(e *event) bool { return e.id == id }); i >= 0 {
+	if sv.main != nil && sv.main.id == id {
+		return sv.main
+	}
+	if i := slices.IndexFunc(sv.state.events, func(e *event) bool { return e != nil && e.id == id }); i >= 0 {
 		return sv.state.events[i]
 	}
 	return nil
@@ -264,10 +269,11 @@ type QueuedEvent struct {
 	CalledRecently uint32
 }
 
-// EventsWithQueue returns the non-draft events that are configured to have a waiting room, in order of creation.
+// EventsWithQueue returns the events that are configured to have a waiting room, in order of creation. It leaves out
+// drafts, and events that are over.
 func (m *Machine) EventsWithQueue() (all []QueuedEvent) {
 	for _, e := range m.state.events {
-		if e.queueSpec.Enabled && e.spec.Status != eventspec.StatusDraft {
+		if e.queueSpec.Enabled && e.spec.Status != eventspec.StatusDraft && !e.life.Over {
 			all = append(all, QueuedEvent{ID: e.id, Sale: e.saleState, Suspended: m.state.pausedAfterRestore,
 				Rules: e.queueRules(), Queue: e.queueView(m.state.clock)})
 			q := e.queue

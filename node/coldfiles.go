@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -81,7 +82,7 @@ func (g *group) keepColdFiles(ctx context.Context) {
 	defer check.Stop()
 	var retry, snapshot <-chan time.Time
 	unusedSince := map[coldstore.Hash]time.Time{}
-	for pause, next := coldRetryMin, rand.N(holdfast.EventsPerShardMax); ; {
+	for pause, next := coldRetryMin, rand.N(holdfast.EventsMax); ; {
 		select {
 		case <-ctx.Done():
 			return
@@ -213,12 +214,18 @@ func (g *group) hasColdFiles(id raft.ServerID, events []*fsm.ColdEvent) bool {
 	if string(id) == g.nodeID || len(hashes) == 0 {
 		return g.cold.files.HasAll(hashes)
 	}
-	conn, err := g.dialColdFiles(id)
-	if err != nil {
-		return false
+	for part := range slices.Chunk(hashes, coldstore.HashesPerRequestMax) {
+		conn, err := g.dialColdFiles(id)
+		if err != nil {
+			return false
+		}
+		has := coldstore.PeerHas(conn, part)
+		conn.Close()
+		if !has {
+			return false
+		}
 	}
-	defer conn.Close()
-	return coldstore.PeerHas(conn, hashes)
+	return true
 }
 
 // serveColdFiles answers another member's request, and closes the connection.

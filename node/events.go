@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
@@ -30,13 +29,13 @@ func (g *group) createAssignedEvents(ctx context.Context) {
 	}
 	for ; g.tasks.assignmentsDone < len(assigned); g.tasks.assignmentsDone++ {
 		a := assigned[g.tasks.assignmentsDone]
-		if a.Shard != g.shard || a.MoveCount > 0 || a.Spec.Status == eventspec.StatusDeleted {
+		if a.Shard != g.shard || a.MoveCount > 0 || a.FirstSpec == nil {
 			continue
 		}
 		found := false
 		if _, err := g.applier.withMachine(func(m machine) {
-			_, found = m.(salesMachine).Event(a.Event)
-			found = found || movedError(m, a.Event) != nil || m.(salesMachine).Cold(a.Event) != nil
+			_, found = m.(salesMachine).Listing(a.Event)
+			found = found || movedError(m, a.Event) != nil
 		}); err != nil {
 			return
 		}
@@ -54,11 +53,11 @@ func (g *group) createAssignedEvents(ctx context.Context) {
 func (g *group) createEvent(ctx context.Context, a directory.Assignment) error {
 	// EventChanged and EventConflict are not errors here: another caller created the event first, and may have changed
 	// it since.
-	err := g.execute(ctx, a.Event, &command.PutEvent{Spec: *a.Spec})
+	err := g.execute(ctx, a.Event, &command.PutEvent{Spec: *a.FirstSpec})
 	if err != nil && err != holdfast.EventChanged && err != holdfast.EventConflict {
 		return err
 	}
-	g.log.Info("created the event", "shard", uint32(g.shard), "event", a.Event.String(), "name", a.Spec.Name)
+	g.log.Info("created the event", "shard", uint32(g.shard), "event", a.Event.String(), "name", a.Name)
 	return nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/cluster/catalog"
 	"github.com/holdfast-db/holdfast/internal/cluster/tally"
 	"github.com/holdfast-db/holdfast/internal/cluster/transport"
 	"github.com/holdfast-db/holdfast/internal/cluster/upgrade"
@@ -32,6 +33,7 @@ type Node struct {
 	peers             *transport.Peers         // what the other members last reported about themselves
 	personKeys        *personkeys.Store        // encryption keys of buyers' personal data
 	coldCache         *coldstore.Cache         // offloaded events that were read recently
+	catalog           *catalog.Catalog         // the list of events: see Catalog
 	shardList         atomic.Pointer[[]*shard] // all shards, indexed by id
 	directoryChanged  chan struct{}            // capacity 1: wakes watchDirectory
 	snapshotSemaphore chan struct{}            // capacity 1: lets one shard at a time take a snapshot
@@ -94,6 +96,7 @@ func New(cfg Config) (*Node, error) {
 		log:               cfg.Logger.With("node", cfg.Name),
 		limits:            defaultLimits,
 		coldCache:         coldstore.NewCache(coldCacheBytes),
+		catalog:           catalog.New(),
 		clusterVersionMax: upgrade.Latest,
 		snapshotSemaphore: make(chan struct{}, 1),
 		failed:            make(chan error, 1),

@@ -73,17 +73,17 @@ func (g *group) offloadNext(ctx context.Context) (took time.Duration, done bool)
 	if g.offloadAfter < 0 || !g.proposer.isServing() {
 		return 0, false
 	}
-	var due []holdfast.EventID
+	var due holdfast.EventID
 	if _, err := g.applier.withMachine(func(m machine) {
 		if sales := m.(salesMachine); sales.Stats().Holds < offloadHoldsMax {
-			due = sales.DueForOffload(g.clock.Now().UnixMilli(), g.offloadAfter.Milliseconds())
+			due = sales.NextOffload(g.clock.Now().UnixMilli(), g.offloadAfter.Milliseconds())
 		}
-	}); err != nil || len(due) == 0 {
+	}); err != nil || due == 0 {
 		return 0, false
 	}
 	began := time.Now()
-	if err := g.execute(ctx, due[0], &command.OffloadEvent{}); err != nil {
-		g.log.Info("could not offload an event yet", "shard", uint32(g.shard), "event", due[0].String(), "error", err)
+	if err := g.execute(ctx, due, &command.OffloadEvent{}); err != nil {
+		g.log.Info("could not offload an event yet", "shard", uint32(g.shard), "event", due.String(), "error", err)
 		return 0, false
 	}
 	return time.Since(began), true

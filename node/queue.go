@@ -3,6 +3,7 @@ package node
 import (
 	"crypto/rand"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm"
@@ -36,11 +37,18 @@ func (g *group) manageWaitingRooms(now time.Duration) {
 		events = m.(salesMachine).EventsWithQueue()
 		clock = m.Clock()
 	})
-	if err != nil ||
-		len(events) == 0 {
+	if err != nil {
 		return
 	}
 	rooms := &g.tasks.waitingRooms
+	for id := range rooms.controllers {
+		if !slices.ContainsFunc(events, func(e fsm.QueuedEvent) bool { return e.ID == id }) {
+			delete(rooms.controllers, id) // the event is over, or has left the shard
+		}
+	}
+	if len(events) == 0 {
+		return
+	}
 	if rooms.commandsAnswered != nil && !isClosed(rooms.commandsAnswered) {
 		return
 	}

@@ -55,11 +55,12 @@ func (n *Node) StateView(
 func (n *Node) ReadWithView(ctx context.Context, shard holdfast.ShardID, allowStale bool,
 	read func(*fsm.Machine)) (*fsm.StateView, holdfast.LogPosition, error) {
 	var view *fsm.StateView
+	event, _ := ctx.Value(eventKey{}).(holdfast.EventID)
 	at, err := n.read(ctx, shard, allowStale, (*applier).withMachineExclusive, func(m machine) bool {
 		sales, ok := m.(salesMachine)
 		if ok {
 			read(sales.Machine)
-			view = sales.StateView()
+			view = sales.StateViewOf(event)
 		}
 		return ok
 	})
@@ -137,7 +138,8 @@ func (g *group) withEvent(
 }
 
 // ForEvent returns a context for reads of one event. Such reads fail with a holdfast.MovedError if the event has left
-// the shard. If the event is offloaded, they get a machine that has only this event.
+// the shard. If the event is offloaded, they get a machine that has only this event. Their views are
+// those of fsm.Machine.StateViewOf.
 func ForEvent(ctx context.Context, event holdfast.EventID) context.Context {
 	return context.WithValue(ctx, eventKey{}, event)
 }

@@ -77,6 +77,7 @@ func (n *Node) newGroup(s *shard) *group {
 		clusterVersion:    &n.clusterVersion,
 		tally:             &s.tally,
 		createdAt:         time.Now(),
+		catalog:           n.Catalog,
 		directoryGroup:    func() *group { return n.shards()[holdfast.Directory].currentGroup() },
 		requestRestart:    func(reason string) { trySend(s.restartRequests, reason) },
 		onApplied:         func() { n.entriesApplied(s.id) },

@@ -145,7 +145,7 @@ func (w *watcher) sendFullState(ctx context.Context) error {
 			}
 			var e view.Event
 			if e, found = sales.Event(w.event); found && e.Revision >= w.revision {
-				state = sales.StateView()
+				state = sales.StateViewOf(w.event)
 				w.sale = e.Sale
 				w.queue = w.queueView(sales)
 			}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm"
@@ -12,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/cluster/admission"
+	"github.com/holdfast-db/holdfast/internal/cluster/catalog"
 	"github.com/holdfast-db/holdfast/internal/cluster/outbox"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/payment"
@@ -25,6 +25,7 @@ import (
 // The state machines answer all others.
 var nodeAnswers = query.Table(
 	query.Answer(query.Events, (*reading).events),
+	query.Answer(query.EventChanges, (*reading).eventChanges),
 	query.Answer(query.Event, (*reading).event),
 	query.Answer(query.Plan, (*reading).plan),
 	query.Answer(query.Sales, (*reading).sales),
@@ -42,44 +43,30 @@ var nodeAnswers = query.Table(
 	query.Answer(query.GrantPermits, (*reading).grantPermits),
 )
 
-// events lists the events that the caller may see. The directory does not reflect later edits to an event, so each
-// event's shard supplies its current title and whether it is published.
-func (r *reading) events(c *query.Call, _ query.None) (events []holdfast.EventSummary, err error) {
-	var all []directory.Assignment
-	r.at, err = r.node.ReadDirectory(r.ctx, c.Stale, func(m *directory.Machine) { all = m.Assignments() })
-	byShard := map[holdfast.ShardID][]int{}
-	for _, a := range all {
-		if a.Spec.Status != eventspec.StatusDeleted && c.MaySee(a.Spec.Organization) {
-			byShard[a.Shard] = append(byShard[a.Shard], len(events))
-			ref := holdfast.EventRef{Name: a.Spec.Name, ID: a.Event, Shard: a.Shard}
-			events = append(events, holdfast.EventSummary{EventRef: ref, Title: a.Spec.Title,
-				Show: a.Spec.ShowName(), Organization: a.Spec.Organization})
-		}
+// events returns a page of the events that the caller may see.
+func (r *reading) events(c *query.Call, filter holdfast.EventFilter) (page holdfast.EventPage, err error) {
+	var events *catalog.Catalog
+	if events, r.at, err = r.node.Catalog(r.ctx, c.Stale); err != nil {
+		return page, err
 	}
-	for shard, indexes := range byShard {
-		// Ignore the error: if a shard cannot be read now, its events are listed as unpublished.
-		_, _ = r.node.Read(r.ctx, shard, true, func(m *fsm.Machine) {
-			for _, i := range indexes {
-				title, published := m.Listing(events[i].ID)
-				events[i].Title = cmp.Or(title, events[i].Title)
-				events[i].Published = published
-				if cold := m.Cold(events[i].ID); cold != nil {
-					events[i].OffloadedAt = holdfast.WallTime(cold.OffloadedMs)
-				} else if spec := m.Spec(events[i].ID); spec != nil {
-					addProgrammeFacts(&events[i], spec)
-				}
-			}
-		})
+	if c.User.Role == holdfast.NoRole {
+		return events.Find(filter)
 	}
-	return events, err
+	filter.Organization = cmp.Or(filter.Organization, c.User.Organization)
+	if !c.MaySee(filter.Organization) {
+		return page, nil
+	}
+	page, err = events.Find(filter)
+	page.Version = holdfast.EventListVersion{} // it counts the changes of other organizations
+	return page, err
 }
 
-func addProgrammeFacts(e *holdfast.EventSummary, spec *eventspec.Spec) {
-	e.StartsMs = spec.Details.Starts.UnixMs
-	e.EndsMs = spec.EndMs()
-	e.TimeZone = spec.TimeZone.Name
-	e.Venue = spec.Details.Venue.Name
-	e.Performers = strings.Join(spec.Details.Performers, ", ")
+func (r *reading) eventChanges(c *query.Call, since holdfast.EventListVersion) (_ holdfast.EventChanges, err error) {
+	var events *catalog.Catalog
+	if events, r.at, err = r.node.Catalog(r.ctx, c.Stale); err != nil {
+		return holdfast.EventChanges{}, err
+	}
+	return events.Changes(since), nil
 }
 
 func (r *reading) event(c *query.Call, _ query.None) (e view.Event, err error) {
@@ -220,7 +207,7 @@ func (r *reading) organizations(
 			if err != nil {
 				return nil, err
 			}
-			all = append(all, holdfast.OrganizationUsage{Organization: h.Organization, Used: h.used(true)})
+			all = append(all, holdfast.OrganizationUsage{Organization: h.Organization, Used: h.used(unfinishedEvents)})
 		}
 	}
 	return all, nil

@@ -124,7 +124,7 @@ func (s *Server) organizationOf(ctx context.Context, event holdfast.EventID) (st
 			return "", err
 		}
 		if found {
-			return assignment.Spec.Organization, nil
+			return assignment.Organization, nil
 		}
 	}
 	return "", &holdfast.Error{Kind: holdfast.NotFound, Field: "event", Message: event.String() + " does not exist"}

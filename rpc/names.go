@@ -55,9 +55,9 @@ func (s *Server) checkCreation(
 	switch {
 	case err != nil:
 		return err
-	case a.Spec.Name != spec.Name || a.Spec.Status == eventspec.StatusDeleted:
+	case a.Name != spec.Name || a.Deleted:
 		field = "name"
-	case a.Spec.Organization != spec.Organization:
+	case a.Organization != spec.Organization:
 		field = "organization"
 	case a.Shard != shard:
 		field = "shard"

@@ -11,8 +11,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/cluster/catalog"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/directory"
+	"github.com/holdfast-db/holdfast/node"
 )
 
 // This file keeps each organization within its quotas and its payment accounts. No state machine can do that, because an
@@ -106,7 +108,7 @@ func (s *Server) changesByOrganization(ctx context.Context, batch []byte) (_ map
 		case *command.PutEvent, *command.PutCodes:
 			_, err = s.node.ReadDirectory(ctx, true, func(m *directory.Machine) {
 				if a, ok := m.ByID(c.Head().Event); ok {
-					name = a.Spec.Organization
+					name = a.Organization
 				}
 			})
 		}
@@ -127,9 +129,13 @@ func (s *Server) checkChanges(ctx context.Context, user holdfast.User, name stri
 	if err != nil {
 		return err
 	}
-	// Encoding all descriptions takes time, so measure them only if one changes.
-	withBytes := slices.ContainsFunc(changes, func(c command.Command) bool { return specOf(c) != nil })
-	before := h.used(withBytes)
+	for _, c := range changes {
+		if err := s.addOffloaded(ctx, h, c); err != nil {
+			return err
+		}
+	}
+	before := h.used(unfinishedEvents)
+	inMemoryBefore := h.used(allEvents)
 	for _, c := range changes {
 		if spec := specOf(c); spec != nil && user.Role != holdfast.NoRole {
 			if err := h.checkAccount(spec); err != nil {
@@ -140,7 +146,28 @@ func (s *Server) checkChanges(ctx context.Context, user holdfast.User, name stri
 			return err
 		}
 	}
-	return h.CheckGrowth(before, h.used(withBytes))
+	if err := h.CheckGrowth(before, h.used(unfinishedEvents)); err != nil {
+		return err
+	}
+	return h.checkMemory(inMemoryBefore, h.used(allEvents))
+}
+
+// inMemoryFactor is how many times its quotas an organization may have in the nodes' memory. Finished events count against
+// no quota, but stay in memory until they are offloaded, and a program could finish them faster than that.
+const inMemoryFactor = 16
+
+// checkMemory is like CheckGrowth, for all that the organization has in memory.
+func (h *holdings) checkMemory(before, after holdfast.Quotas) error {
+	limits := h.Quotas.WithDefaults()
+	for _, q := range holdfast.AllQuotas() {
+		if need := *q.Of(&after); (need-1)/inMemoryFactor >= *q.Of(&limits) && need > *q.Of(&before) {
+			return &holdfast.Error{Kind: holdfast.Denied, Field: "quota", Message: fmt.Sprintf(
+				"finished events of %[1]s that are not offloaded yet have %[2]d times its quota %[3]q; nothing was changed: "+
+					"wait until they are offloaded, or ask an operator to raise it: holdfast organization set %[1]s --%[3]s N",
+				h.Name, inMemoryFactor, q.Name)}
+		}
+	}
+	return nil
 }
 
 func specOf(c command.Command) *eventspec.Spec {
@@ -153,34 +180,35 @@ func specOf(c command.Command) *eventspec.Spec {
 	return nil
 }
 
-// holdings is what an organization has, according to this node's replicas.
+// holdings is what an organization has in memory, according to this node's replicas.
 type holdings struct {
 	holdfast.Organization
-	events []*heldEvent
-	users  map[string]bool // by mail address; invited people included
+	catalog *catalog.Catalog
+	events  []*heldEvent
+	deleted int             // number of deleted events
+	users   map[string]bool // by mail address; invited people included
 }
 
 type heldEvent struct {
-	directory.Assignment                   // its Spec is the directory's copy
-	current              *eventspec.Spec   // the shard's copy; the directory's if the shard has none
-	proposed             []*eventspec.Spec // descriptions in the batch that is being checked
-	codes                int
-	cold                 fsm.ColdEvent // zero unless the event is offloaded
+	holdfast.EventRef
+	finished     bool
+	current      *eventspec.Spec   // the shard's copy; the directory's if the shard has none
+	units, bytes int               // of current
+	proposed     []*eventspec.Spec // descriptions in the batch that is being checked
+	codes        int
 }
 
 func (s *Server) holdingsOf(ctx context.Context, name string) (*holdings, error) {
 	h := &holdings{users: map[string]bool{}}
-	byShard := map[holdfast.ShardID][]*heldEvent{}
-	var assignments []directory.Assignment
 	var users []holdfast.User
-	if _, err := s.node.ReadDirectory(ctx, true, func(m *directory.Machine) {
+	_, err := s.node.ReadDirectory(ctx, true, func(m *directory.Machine) {
 		h.Organization = m.Organization(name)
-		assignments = m.Assignments()
 		users = m.Users()
 		for _, i := range m.Invitations(name) {
 			h.users[i.User.Mail] = true
 		}
-	}); err != nil {
+	})
+	if err != nil {
 		return nil, err
 	}
 	for _, u := range users {
@@ -188,38 +216,58 @@ func (s *Server) holdingsOf(ctx context.Context, name string) (*holdings, error)
 			h.users[u.Mail] = true
 		}
 	}
-	for _, a := range assignments {
-		if a.Spec.Organization == name {
-			e := &heldEvent{Assignment: a, current: a.Spec}
-			h.events = append(h.events, e)
-			byShard[a.Shard] = append(byShard[a.Shard], e)
+	if h.catalog, _, err = s.node.Catalog(ctx, true); err != nil {
+		return nil, err
+	}
+	var inMemory []*catalog.Event
+	inMemory, h.deleted = h.catalog.InMemory(name)
+	byShard := map[holdfast.ShardID][]*heldEvent{}
+	for _, listed := range inMemory {
+		if listed.Spec == nil {
+			continue // it is finished, and its shard cannot be read
 		}
+		e := &heldEvent{EventRef: listed.EventRef, finished: listed.Finished, current: listed.Spec}
+		e.units, e.bytes = listed.Size()
+		h.events = append(h.events, e)
+		byShard[e.Shard] = append(byShard[e.Shard], e)
 	}
 	for shard, events := range byShard {
-		// Ignore the error: a halted shard must not keep an owner from removing a user. Its events count as they were created.
+		// Ignore the error: a halted shard must not keep an owner from removing a user. Its codes do not count then.
 		_, _ = s.node.Read(ctx, shard, true, func(m *fsm.Machine) {
 			for _, e := range events {
-				if spec := m.Spec(e.Event); spec != nil {
-					e.current = spec
-					e.codes = m.CodeCount(e.Event)
-				} else if cold := m.Cold(e.Event); cold != nil {
-					e.cold = *cold
-					e.codes = cold.AccessCodes
-				}
+				e.codes = m.CodeCount(e.ID)
 			}
 		})
 	}
 	return h, nil
 }
 
+// addOffloaded adds to h the event that a command describes anew, if that event is offloaded.
+func (s *Server) addOffloaded(ctx context.Context, h *holdings, c command.Command) error {
+	spec := specOf(c)
+	if spec == nil || h.byName(spec.Name) != nil {
+		return nil
+	}
+	listed := h.catalog.Lookup(0, spec.Name)
+	if listed == nil || listed.Organization != h.Name {
+		return nil
+	}
+	e := &heldEvent{EventRef: listed.EventRef, finished: true}
+	_, err := s.node.Read(node.ForEvent(ctx, e.ID), e.Shard, true, func(m *fsm.Machine) { e.current = m.Spec(e.ID) })
+	if e.current != nil {
+		h.events = append(h.events, e)
+	}
+	return err
+}
+
 // byID returns the organization's event with this id, or nil.
 func (h *holdings) byID(id holdfast.EventID) *heldEvent {
-	return h.find(func(e *heldEvent) bool { return e.Event == id && id != 0 })
+	return h.find(func(e *heldEvent) bool { return e.ID == id && id != 0 })
 }
 
 // byName returns the organization's event with this name that is not deleted, or nil.
 func (h *holdings) byName(name string) *heldEvent {
-	return h.find(func(e *heldEvent) bool { return e.Spec.Name == name && e.Spec.Status != eventspec.StatusDeleted })
+	return h.find(func(e *heldEvent) bool { return e.Name == name })
 }
 
 func (h *holdings) find(matches func(*heldEvent) bool) *heldEvent {
@@ -245,7 +293,8 @@ func (s *Server) propose(ctx context.Context, h *holdings, c command.Command) (e
 		if deleted := c.Spec.Status == eventspec.StatusDeleted; deleted && e != nil {
 			e.proposed = append(e.proposed, &c.Spec)
 		} else if !deleted && h.byName(c.Spec.Name) == nil {
-			h.events = append(h.events, &heldEvent{Assignment: directory.Assignment{Spec: &c.Spec}, current: &c.Spec})
+			h.events = append(h.events, &heldEvent{EventRef: holdfast.EventRef{Name: c.Spec.Name}, current: &c.Spec,
+				proposed: []*eventspec.Spec{&c.Spec}})
 		}
 	case *command.PutEvent:
 		if e == nil {
@@ -254,7 +303,7 @@ func (s *Server) propose(ctx context.Context, h *holdings, c command.Command) (e
 		// The shard keeps the seats that a description removes, so only its plan says how many there will be.
 		next := &c.Spec
 		_, err = s.node.Read(ctx, e.Shard, true, func(m *fsm.Machine) {
-			if plan, ok := m.Plan(e.Event, next); ok && plan.Refusal == nil {
+			if plan, ok := m.Plan(e.ID, next); ok && plan.Refusal == nil {
 				next = &plan.Next
 			}
 		})
@@ -265,7 +314,7 @@ func (s *Server) propose(ctx context.Context, h *holdings, c command.Command) (e
 		}
 		_, err = s.node.Read(ctx, e.Shard, true, func(m *fsm.Machine) {
 			for _, code := range c.Codes {
-				if _, exists := m.Code(e.Event, code); !exists {
+				if _, exists := m.Code(e.ID, code); !exists {
 					e.codes++
 				}
 			}
@@ -274,35 +323,31 @@ func (s *Server) propose(ctx context.Context, h *holdings, c command.Command) (e
 	return err
 }
 
-// used returns how much of each quota the holdings need. EventBytes is 0 unless withBytes is set.
-func (h *holdings) used(withBytes bool) holdfast.Quotas {
-	used := holdfast.Quotas{Events: int64(len(h.events)), Users: int64(len(h.users))}
+// The events that holdings.used can count.
+func unfinishedEvents(e *heldEvent) bool { return !e.finished }
+func allEvents(*heldEvent) bool          { return true }
+
+// used returns how much of each quota the users, and the events that count, need.
+func (h *holdings) used(counts func(*heldEvent) bool) holdfast.Quotas {
+	used := holdfast.Quotas{Events: int64(h.deleted), Users: int64(len(h.users))}
 	pictures := map[[32]byte]bool{}
-	size := func(spec *eventspec.Spec) int {
-		if !withBytes {
-			return 0
-		}
-		return len(spec.Append(nil))
-	}
 	for _, e := range h.events {
+		if !counts(e) {
+			continue
+		}
 		seats := 0
 		bytes := 0
 		for _, spec := range e.proposed {
-			seats = seats + spec.Units()
-			bytes = bytes + size(spec)
+			seats += spec.Units()
+			bytes += len(spec.Append(nil))
 			pictures[spec.Details.Picture.Hash] = true
-		}
-		seats = max(seats, e.current.Units())
-		bytes = max(bytes, size(e.current), size(e.Spec))
-		seats = max(seats, e.cold.Units)
-		if withBytes {
-			bytes = max(bytes, e.cold.SpecBytes)
 		}
 		if len(e.proposed) == 0 { // otherwise a new picture replaces this one
 			pictures[e.current.Details.Picture.Hash] = true
 		}
-		used.Seats = used.Seats + int64(seats)
-		used.EventBytes = used.EventBytes + int64(bytes)
+		used.Events++
+		used.Seats += int64(max(seats, e.units))
+		used.EventBytes += int64(max(bytes, e.bytes))
 		used.AccessCodes += int64(e.codes)
 	}
 	delete(pictures, [32]byte{})

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/state/directory"
 )
 
 func fieldOf(organization, name string, places uint32) eventspec.Spec {
@@ -83,6 +84,47 @@ func TestEveryQuota(t *testing.T) {
 			must(t, acme(2))
 		})
 	}
+}
+
+func TestFinishedEventsCountAgainstNoQuota(t *testing.T) {
+	inCluster(t, 1, 2, func(t *testing.T, s *served) {
+		g := guard(t, s)
+		ctx := t.Context()
+		c := g.staff(owner)
+		quotas := holdfast.Quotas{Events: 1, Seats: 10, Pictures: 1, AccessCodes: 1}
+		must(t, admin.Of(g.operator).PutOrganization(ctx, holdfast.Organization{Name: "acme", Quotas: quotas}))
+		night := func(n int) eventspec.Spec {
+			spec := fieldOf("acme", fmt.Sprint("night-", n), 10)
+			spec.Details.Picture = eventspec.Picture{Hash: [32]byte{byte(n), 1}, Width: 1, Height: 1}
+			return spec
+		}
+		var last holdfast.EventRef
+		for n := range 16 {
+			last = s.onSale(c, night(n))
+			must(t, accesscode.PutHashes(ctx, c, last, eventspec.CodeScope{}, holdfast.AccessCode{1}))
+			if _, err := eventplan.Put(ctx, c, night(n+1)); !errors.Is(err, holdfast.Denied) {
+				t.Fatalf("a second unfinished event: %v", err)
+			}
+			must(t, conn.Of(c).Send(ctx, last, &command.SetSale{State: holdfast.SaleClosed}))
+		}
+
+		// They cannot fill the nodes' memory either.
+		if _, err := eventplan.Put(ctx, c, night(16)); err == nil || !strings.Contains(err.Error(), "not offloaded") {
+			t.Fatalf("17 times the quota in memory: %v", err)
+		}
+		must(t, conn.Of(c).Send(ctx, last, &command.OffloadEvent{}))
+		s.onSale(c, night(16))
+
+		time.Sleep(5 * time.Second)
+		_, err := s.Processes[0].Node.ReadDirectory(ctx, true, func(m *directory.Machine) {
+			for _, a := range m.Assignments() {
+				if counts := a.FirstSpec != nil; counts != (a.Name == "night-16") {
+					t.Errorf("%s counts in the directory: %t", a.Name, counts)
+				}
+			}
+		})
+		must(t, err)
+	})
 }
 
 func TestQuotaOfSeatsCannotBeBypassed(t *testing.T) {

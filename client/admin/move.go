@@ -2,7 +2,6 @@ package admin
 
 import (
 	"context"
-	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -36,19 +35,11 @@ const opMove = "move event"
 func (c *Client) continueMove(
 	ctx context.Context, event *holdfast.EventRef, to holdfast.ShardID,
 ) (done bool, err error) {
-	all, err := c.conn().Events(ctx)
+	listed, err := c.conn().FindListed(ctx, *event)
 	if err != nil {
 		return false, err
 	}
-	i := slices.IndexFunc(all, func(e holdfast.EventSummary) bool { return e.ID == event.ID })
-	if i < 0 {
-		return false, &holdfast.Error{
-			Kind:    holdfast.NotFound,
-			Field:   "event",
-			Message: event.ID.String() + " does not exist",
-		}
-	}
-	*event = all[i].EventRef
+	*event = listed
 	source, err := c.readMove(ctx, event.Shard, event.ID, 0)
 	switch {
 	case err != nil:

@@ -1,6 +1,9 @@
 package holdfast
 
-import "time"
+import (
+	"fmt"
+	"time"
+)
 
 // EventRef identifies an event; client.Named makes one. Set at least Name or ID; the client asks the cluster for the missing fields and caches
 // them. An EventRef that the client has returned needs no lookup. The name of a draft is looked up on every call,
@@ -18,12 +21,73 @@ type EventSummary struct {
 	// Show is the name of its show, or its own name: see eventspec.Spec.ShowKey.
 	Show, Organization string `cbor:",omitzero"`
 	Published          bool   // false for drafts, which visitors cannot see
+	// Finished is true if the event sells nothing more: it is over or cancelled, or has no date and its sale is closed.
+	// A finished event counts against no quota, and not against EventsPerShardMax.
+	Finished bool `cbor:",omitzero"`
 	// OffloadedAt is when the finished event left the nodes' memory, or zero while it is in memory. Every read and
 	// command still works, but costs a node more: programs that go through all events regularly should skip it.
 	OffloadedAt time.Time `cbor:",omitzero"`
 
-	// The remaining fields are what a programme sorts and searches by. They are zero for an offloaded event.
+	// The remaining fields are what a programme sorts and searches by.
 	StartsMs, EndsMs int64  `cbor:",omitzero"` // Unix milliseconds; 0 without a date
 	TimeZone, Venue  string `cbor:",omitzero"` // the IANA name of the venue's zone, and the venue's name
-	Performers       string `cbor:",omitzero"` // their names, with commas between them
+	Performers       string `cbor:",omitzero"` // their names, with commas between them; empty for an offloaded event
+}
+
+// Limits of an EventFilter.
+const (
+	EventsPerPageMax = 1000
+	FilterNamesMax   = 32
+)
+
+// EventFilter selects events from the list. Its zero value selects all that the caller may see, ordered by id.
+type EventFilter struct {
+	Organization string   `cbor:",omitzero"`
+	Names        []string `cbor:",omitempty"` // names or ids; at most FilterNamesMax
+	Show         string   `cbor:",omitzero"`  // the dates of shows of this name, in upper or lower case
+	InMemory     bool     `cbor:",omitzero"`  // leave out offloaded events
+
+	// ByDate orders the events by their start. Those without a date come last, or first once they are finished.
+	ByDate bool `cbor:",omitzero"`
+	// FromMs leaves out the events that have ended by this Unix time in milliseconds. It needs ByDate.
+	FromMs int64 `cbor:",omitzero"`
+
+	Cursor string `cbor:",omitzero"` // EventPage.Next of the page before
+	Limit  int    `cbor:",omitzero"` // events on the page; 0: EventsPerPageMax
+}
+
+// Validate returns an error of kind Invalid that names the field.
+func (f *EventFilter) Validate() error {
+	switch {
+	case len(f.Names) > FilterNamesMax:
+		return &Error{Kind: Invalid, Field: "names", Message: fmt.Sprintf("at most %d names", FilterNamesMax)}
+	case f.FromMs != 0 && !f.ByDate:
+		return &Error{Kind: Invalid, Field: "from", Message: "only a list by date can begin at a time"}
+	case f.Limit < 0 || f.Limit > EventsPerPageMax:
+		return &Error{Kind: Invalid, Field: "limit", Message: fmt.Sprintf("at most %d events", EventsPerPageMax)}
+	}
+	return nil
+}
+
+// EventPage is one page of the list of events.
+type EventPage struct {
+	Events  []EventSummary
+	Next    string           // the cursor of the next page; empty on the last
+	Version EventListVersion // zero for an organization's users
+}
+
+// EventListVersion names a state of the list of events at one node.
+type EventListVersion struct {
+	Epoch   uint64 // differs between nodes, and after a restart
+	Changes uint64
+}
+
+// EventChanges says how the list of events has changed since a version.
+type EventChanges struct {
+	// Complete is false if the node does not know that version, or not any more. Then the other fields are zero, and the
+	// caller must read the list again.
+	Complete bool
+	Version  EventListVersion
+	Changed  []EventSummary `cbor:",omitempty"` // new ones too; ordered by id
+	Deleted  []EventID      `cbor:",omitempty"`
 }

@@ -139,9 +139,6 @@ func (id CommandID) ForEvent(event EventID) CommandID {
 	return id
 }
 
-// This fails to compile if a cluster can have more events than three bytes can number.
-const _ = uint(1<<24 - 1 - ShardsMax*EventsPerShardMax)
-
 func (id CommandID) String() string { return "cmd_" + hex.EncodeToString(id[:]) }
 
 // IdempotencyKey identifies a buyer's request within an event. If the buyer repeats a request, for example by reloading

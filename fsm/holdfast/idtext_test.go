@@ -54,7 +54,7 @@ func TestIDsAreBinaryInCBOR(t *testing.T) {
 func TestHoldAndOrderIDsNameTheirEvent(t *testing.T) {
 	joined := time.Unix(1_800_000_000, 0)
 	random := [6]byte{1, 2, 3, 4, 5, 6}
-	for _, event := range []holdfast.EventID{1, 0x010203, holdfast.ShardsMax * holdfast.EventsPerShardMax} {
+	for _, event := range []holdfast.EventID{1, 0x010203, holdfast.EventsMax} {
 		id := holdfast.NewCommandID(9000, [10]byte{9, 9, 9, 9, 9}).ForShard(3).ForEvent(event)
 		if hold := holdfast.HoldID(id); hold.Event() != event || hold.Order().Event() != event || id.Shard() != 3 ||
 			id.ValidUntil() != 9000 || hold.IsMailedOffer() {

@@ -25,8 +25,16 @@ const (
 	// UnitsPerEventMax is the maximum number of units of one event: seats, general-admission places and extras.
 	UnitsPerEventMax = 1 << 21
 
-	// EventsPerShardMax is the maximum number of events of one shard.
+	// EventsPerShardMax is the number of unfinished events at which a shard is assigned no new one. See
+	// EventSummary.Finished.
 	EventsPerShardMax = 4096
+
+	// EventsInMemoryMax is the number of events in a shard's memory, finished or not, at which the shard creates and
+	// imports no more. It is reached only if finished events cannot be offloaded. Offloaded events can still return then.
+	EventsInMemoryMax = 1 << 15
+
+	// EventsMax is the number of event ids. The id of a hold has three bytes for its event.
+	EventsMax = 1<<24 - 1
 
 	// CodesPerEventMax is the maximum number of access codes of one event.
 	CodesPerEventMax = 1_000_000

@@ -15,7 +15,7 @@ import (
 
 // Max limits the number of moves between shards that a Table records. DataBytesMax limits the size of a moved event.
 const (
-	Max          = holdfast.ShardsMax * holdfast.EventsPerShardMax // one move for each event of a cluster
+	Max          = holdfast.EventsMax // one move for each event of a cluster
 	DataBytesMax = math.MaxInt32
 )
 

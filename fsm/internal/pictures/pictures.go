@@ -6,13 +6,14 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
-// Max is how many distinct pictures a shard can store. Together they take at most 64 MiB.
+// Max is how many distinct pictures the unfinished events of a shard can have. Together they take at most 64 MiB.
 const Max = 128
 
 // Store holds pictures keyed by the SHA-256 of their content. Changes to a Store do not affect copies of it.
@@ -26,21 +27,17 @@ func (s *Store) Len() int { return len(s.byHash) }
 // Get returns a picture, or nil. The caller must not modify it.
 func (s *Store) Get(hash [32]byte) []byte { return s.byHash[hash] }
 
-// Put stores a copy of a picture. It returns false if the store is full.
-func (s *Store) Put(data []byte) bool {
+// Put stores a copy of a picture.
+func (s *Store) Put(data []byte) {
 	hash := sha256.Sum256(data)
 	if s.byHash[hash] != nil {
-		return true
-	}
-	if len(s.byHash) == Max {
-		return false
+		return
 	}
 	s.byHash = maps.Clone(s.byHash)
 	if s.byHash == nil {
 		s.byHash = map[[32]byte][]byte{}
 	}
 	s.byHash[hash] = bytes.Clone(data)
-	return true
 }
 
 // Remove deletes a picture.
@@ -64,7 +61,7 @@ func (s *Store) Write(f *frame.Writer) {
 
 // Read decodes the snapshot data produced by Write.
 func (s *Store) Read(f *frame.Reader) {
-	for range f.Count("pictures", Max) {
+	for range f.Count("pictures", math.MaxUint16) {
 		data := f.Long(f.Count("bytes of a picture", command.PictureBytesMax))
 		if f.Failed() {
 			return

@@ -64,12 +64,12 @@ func (w *Watcher) Tick(ctx context.Context) error {
 		w.checked = map[string]time.Time{}
 	}
 	maps.DeleteFunc(w.checked, func(_ string, at time.Time) bool { return now.Sub(at) > 2*leadTimes[0] })
-	events, err := w.Client.Events(ctx, client.AllowStale())
+	events, err := w.Client.FindEvents(ctx, holdfast.EventFilter{InMemory: true}, client.AllowStale())
 	if err != nil {
 		return err
 	}
 	for _, summary := range events {
-		if !summary.Published || !summary.OffloadedAt.IsZero() {
+		if !summary.Published || summary.Finished {
 			continue
 		}
 		e, err := w.Client.Event(ctx, summary.EventRef)

@@ -107,7 +107,7 @@ func removal(e view.Event) Step {
 
 // Dates returns the dates of a show, ordered by their start; none if there is no such show.
 func Dates(ctx context.Context, c *client.Client, show eventspec.ShowKey) ([]view.Event, error) {
-	all, err := c.Events(ctx)
+	all, err := c.FindEvents(ctx, holdfast.EventFilter{Organization: show.Organization, Show: show.Name})
 	if err != nil {
 		return nil, err
 	}

@@ -5,7 +5,6 @@ package operation
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -25,13 +24,11 @@ func init() {
 
 // firstDateOf returns the oldest date of the caller's show of this name.
 func (a *caller) firstDateOf(ctx context.Context, show string) (view.Event, error) {
-	all, err := a.DataClient.Events(ctx)
+	all, err := a.DataClient.FindEvents(ctx, holdfast.EventFilter{Show: show})
 	if err != nil {
 		return view.Event{}, err
 	}
-	i := slices.IndexFunc(all, func(e holdfast.EventSummary) bool {
-		return strings.EqualFold(e.Show, show) && a.worksFor(e.Organization)
-	})
+	i := slices.IndexFunc(all, func(e holdfast.EventSummary) bool { return a.worksFor(e.Organization) })
 	if i < 0 {
 		return view.Event{}, &holdfast.Error{Kind: holdfast.NotFound, Message: "there is no such show"}
 	}
@@ -40,7 +37,7 @@ func (a *caller) firstDateOf(ctx context.Context, show string) (view.Event, erro
 
 // noSuchEvent returns the error for a name that no event has. It says so if the name is that of the caller's show.
 func (a *caller) noSuchEvent(ctx context.Context, row *organizer.Row, name string) error {
-	if row.TakesShow || row.Unlimited { // looking for the show lists all events
+	if row.TakesShow || row.Unlimited { // looking for the show is another read
 		return errEvent
 	}
 	date, err := a.firstDateOf(ctx, name)

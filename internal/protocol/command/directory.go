@@ -22,6 +22,20 @@ func (c *AssignEvent) Validate() error {
 	return c.Spec.Validate()
 }
 
+// FinishEvents tells the directory that events have finished in their shards: see holdfast.EventSummary.Finished. The
+// directory then keeps only their names and shards, and counts them against no limit.
+type FinishEvents struct {
+	Header `cbor:"-"`
+	Events []holdfast.EventID `cbor:"1,keyasint,omitempty"`
+}
+
+// FinishedEventsMax is the most events of one FinishEvents command.
+const FinishedEventsMax = 4096
+
+func (c *FinishEvents) Validate() error {
+	return inRange("events", len(c.Events), 1, FinishedEventsMax)
+}
+
 // PutKey publishes a frontend's public key, or changes the validity period of a published key. Setting NotAfterMs to a
 // past time revokes the key. Publishing the same key again changes nothing.
 type PutKey struct {

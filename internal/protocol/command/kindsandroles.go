@@ -94,6 +94,7 @@ var table = [256]row{
 	79: define[ErasePerson]("erase_person", settlement, audited),
 
 	64: define[AssignEvent]("assign_event", owners, directory|long),
+	29: define[FinishEvents]("finish_events", role.Leader, directory),
 	65: define[PutKey]("put_key", frontends, directory),
 	66: define[PutUser]("put_user", owners, directory|audited),
 	60: define[PutOrganization]("put_organization", role.Operator, directory|audited),

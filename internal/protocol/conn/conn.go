@@ -51,7 +51,7 @@ type Conn struct {
 
 	// These caches are copy-on-write: writers hold mu, and readers need no lock.
 	shardConns  atomic.Pointer[map[holdfast.ShardID]*shardConn]
-	events      atomic.Pointer[eventCache]
+	events      eventCache
 	movedEvents atomic.Pointer[map[holdfast.EventID]holdfast.ShardID] // the new shard of each event that has moved
 
 	mu     sync.Mutex
@@ -126,7 +126,6 @@ func New(endpoints []string, opts ...Option) (*Conn, error) {
 	c.routes.init(c, endpoints)
 	c.calls.New = func() any { return newCall() }
 	c.shardConns.Store(&map[holdfast.ShardID]*shardConn{})
-	c.events.Store(&eventCache{})
 	c.movedEvents.Store(&map[holdfast.EventID]holdfast.ShardID{})
 	return c, nil
 }

@@ -3,23 +3,27 @@ package conn
 import (
 	"context"
 	"maps"
+	"sync"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
-// eventCache maps event names and ids to fully resolved EventRefs. It is immutable: an update replaces it with a copy.
+// eventCache maps event names and ids to fully resolved EventRefs. It is safe for concurrent use.
 type eventCache struct {
-	byName map[string]holdfast.EventRef
-	byID   map[holdfast.EventID]holdfast.EventRef
+	byName sync.Map // string to holdfast.EventRef
+	byID   sync.Map // holdfast.EventID to holdfast.EventRef
 }
 
 func (n *eventCache) find(event holdfast.EventRef) (holdfast.EventRef, bool) {
-	found, ok := n.byName[event.Name]
+	var found any
 	if event.ID != 0 {
-		found, ok = n.byID[event.ID]
+		found, _ = n.byID.Load(event.ID)
+	} else {
+		found, _ = n.byName.Load(event.Name)
 	}
-	return found, ok
+	ref, ok := found.(holdfast.EventRef)
+	return ref, ok
 }
 
 // Resolve fills in the ID and Shard of an EventRef, from the cache or by asking the cluster.
@@ -47,7 +51,7 @@ func (c *Conn) lookUp(ctx context.Context, event holdfast.EventRef) (holdfast.Ev
 	if event.ID == 0 && event.Name == "" {
 		return event, Invalid("event", "the event's name or number is missing")
 	}
-	if found, ok := c.events.Load().find(event); ok {
+	if found, ok := c.events.find(event); ok {
 		return found, nil
 	}
 	return c.FindListed(ctx, event)
@@ -55,59 +59,71 @@ func (c *Conn) lookUp(ctx context.Context, event holdfast.EventRef) (holdfast.Ev
 
 // FindListed finds an event in the cluster's current list, by its ID or else by its name.
 func (c *Conn) FindListed(ctx context.Context, event holdfast.EventRef) (holdfast.EventRef, error) {
-	all, err := c.Events(ctx)
-	if err != nil {
-		return event, err
-	}
-	for _, e := range all {
-		if e.ID == event.ID || event.ID == 0 && e.Name == event.Name {
-			return e.EventRef, nil
-		}
-	}
 	name := event.Name
 	if event.ID != 0 {
 		name = event.ID.String()
 	}
-	return event, &holdfast.Error{Kind: holdfast.NotFound, Field: "event", Message: "the event does not exist: " + name}
-}
-
-// Events returns all events of the cluster, ordered by id. It caches their shards.
-func (c *Conn) Events(ctx context.Context, opts ...ReadOption) ([]holdfast.EventSummary, error) {
-	events, err := AskDirectory(ctx, c, query.Events, query.None{}, opts...)
-	if err == nil {
-		c.CacheEvents(events...)
+	notFound := &holdfast.Error{Kind: holdfast.NotFound, Field: "event", Message: "the event does not exist: " + name}
+	if len(name) > holdfast.NameBytesMax {
+		return event, notFound
 	}
-	return events, err
+	page, err := c.EventPage(ctx, holdfast.EventFilter{Names: []string{name}})
+	if err != nil {
+		return event, err
+	}
+	for _, e := range page.Events {
+		if e.ID == event.ID || event.ID == 0 && e.Name == event.Name {
+			return e.EventRef, nil
+		}
+	}
+	return event, notFound
 }
 
-// CacheEvents adds events to the cache. It keeps cached events that are not in the list, because the list may come from
-// a lagging member. It does not cache a draft's name: any client may delete the draft and reuse the name.
+// EventPage returns one page of the events that a filter selects. It caches their shards.
+func (c *Conn) EventPage(ctx context.Context, filter holdfast.EventFilter, opts ...ReadOption) (holdfast.EventPage, error) {
+	page, err := AskDirectory(ctx, c, query.Events, filter, opts...)
+	c.CacheEvents(page.Events...)
+	return page, err
+}
+
+// FindEvents returns the events of all pages that a filter selects.
+func (c *Conn) FindEvents(
+	ctx context.Context, filter holdfast.EventFilter, opts ...ReadOption,
+) (events []holdfast.EventSummary, err error) {
+	for {
+		page, err := c.EventPage(ctx, filter, opts...)
+		if err != nil {
+			return nil, err
+		}
+		events = append(events, page.Events...)
+		if page.Next == "" {
+			return events, nil
+		}
+		filter.Cursor = page.Next
+	}
+}
+
+// CacheEvents adds events to the cache. It does not cache a draft's name: any client may delete the draft and reuse the
+// name.
 func (c *Conn) CacheEvents(events ...holdfast.EventSummary) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	old := c.events.Load()
-	known := &eventCache{byName: map[string]holdfast.EventRef{}, byID: map[holdfast.EventID]holdfast.EventRef{}}
-	maps.Copy(known.byName, old.byName)
-	maps.Copy(known.byID, old.byID)
 	for _, e := range events {
-		known.byID[e.ID] = e.EventRef
+		c.events.byID.Store(e.ID, e.EventRef)
 		if e.Published {
-			known.byName[e.Name] = e.EventRef
-		} else if known.byName[e.Name].ID < e.ID { // the name has passed to this draft
-			delete(known.byName, e.Name)
+			c.events.byName.Store(e.Name, e.EventRef)
+		} else if known, _ := c.events.find(holdfast.EventRef{Name: e.Name}); known.ID < e.ID {
+			c.events.byName.Delete(e.Name) // the name has passed to this draft
 		}
 	}
-	c.events.Store(known)
 }
 
 // EvictEvent removes an event from the cache.
 func (c *Conn) EvictEvent(ref holdfast.EventRef) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	known := &eventCache{byName: maps.Clone(c.events.Load().byName), byID: maps.Clone(c.events.Load().byID)}
-	delete(known.byName, ref.Name)
-	delete(known.byID, ref.ID)
-	c.events.Store(known)
+	c.events.byName.Delete(ref.Name)
+	c.events.byID.Delete(ref.ID)
 }
 
 // DeletedError is the error for a request about a draft that was deleted.

@@ -22,7 +22,9 @@ const (
 
 // Events and their seats.
 var (
-	Events  = define[None, []holdfast.EventSummary]("events", anyone, OfDirectory)
+	Events       = define[holdfast.EventFilter, holdfast.EventPage]("events", anyone, OfDirectory)
+	EventChanges = define[holdfast.EventListVersion, holdfast.EventChanges]("event_changes", programs, OfDirectory)
+
 	Event   = define[None, view.Event]("event", anyone, 0)
 	Plan    = define[PlanRequest, view.Plan]("plan", role.Operator|role.Owner, Long)
 	Picture = define[None, []byte]("picture", anyone, 0)

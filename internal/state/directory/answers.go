@@ -1,9 +1,6 @@
 package directory
 
 import (
-	"slices"
-
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
@@ -99,9 +96,7 @@ func (m *Machine) onlyOrganization() string {
 		return ""
 	}
 	name := m.users[0].Organization
-	if m.users[len(m.users)-1].Organization != name || slices.ContainsFunc(m.assignments, func(a Assignment) bool {
-		return a.Spec.Organization != name && a.Spec.Status != eventspec.StatusDeleted
-	}) {
+	if m.users[len(m.users)-1].Organization != name || m.eventsPerOrganization[name] != len(m.byName) {
 		return ""
 	}
 	return name

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -41,29 +40,46 @@ func (m *Machine) Check() []Violation {
 	}
 	names := map[string]bool{}
 	events := make([]int, m.shardCount)
+	ofOrganization := map[string]int{}
 	specBytes := 0
 	for i, a := range m.assignments {
 		if int(a.Event) != i+1 {
 			broken(ruleNumbers, "the event at index %d has the number %d", i+1, a.Event)
 		}
-		deleted := a.Spec.Status == eventspec.StatusDeleted
-		if !deleted && names[a.Spec.Name] {
-			broken(ruleNames, "the name %q is assigned twice", a.Spec.Name)
+		if !a.Deleted && names[a.Name] {
+			broken(ruleNames, "the name %q is assigned twice", a.Name)
 		}
-		names[a.Spec.Name] = names[a.Spec.Name] || !deleted
-		if (m.byName[a.Spec.Name] == a.Event) == deleted {
+		names[a.Name] = names[a.Name] || !a.Deleted
+		if (m.byName[a.Name] == a.Event) == a.Deleted {
 			broken(ruleNames, "the name %q leads to event %d, but belongs to event %d",
-				a.Spec.Name, m.byName[a.Spec.Name], a.Event)
+				a.Name, m.byName[a.Name], a.Event)
 		}
-		if err := a.Spec.Validate(); err != nil {
-			broken(ruleDescriptions, "event %d: %v", a.Event, err)
+		if !a.Deleted {
+			ofOrganization[a.Organization]++
 		}
-		specBytes += len(a.Spec.Append(nil))
 		if a.Shard < 1 || int(a.Shard) > m.shardCount {
 			broken(ruleOwners, "event %d is assigned to shard %d of %d", a.Event, a.Shard, m.shardCount)
 			continue
 		}
+		if a.FirstSpec == nil {
+			continue
+		}
+		if err := a.FirstSpec.Validate(); err != nil {
+			broken(ruleDescriptions, "event %d: %v", a.Event, err)
+		}
+		size := len(a.FirstSpec.Append(nil))
+		described := newAssignment(a.Event, a.Shard, a.FirstSpec, size)
+		described.MoveCount = a.MoveCount
+		if a != described {
+			broken(ruleDescriptions, "event %d differs from its description", a.Event)
+		}
+		specBytes += size
 		events[a.Shard-1]++
+	}
+	for name, counted := range m.eventsPerOrganization {
+		if counted != ofOrganization[name] {
+			broken(ruleCounters, "%q has %d events, but the counter says %d", name, ofOrganization[name], counted)
+		}
 	}
 	if !slices.Equal(events, m.eventsPerShard) {
 		broken(ruleCounters, "the shards own %d events, but the counters say %d", events, m.eventsPerShard)
@@ -75,7 +91,7 @@ func (m *Machine) Check() []Violation {
 	if specBytes != m.specBytes {
 		broken(ruleCounters, "the descriptions have %d bytes, but the counter says %d", specBytes, m.specBytes)
 	}
-	if len(m.assignments) > m.shardCount*holdfast.EventsPerShardMax || specBytes > AllSpecsBytesMax {
+	if len(m.assignments) > holdfast.EventsMax || specBytes > AllSpecsBytesMax {
 		broken(ruleLimits, "%d events with %d bytes exceed the limits", len(m.assignments), specBytes)
 	}
 	m.checkShards(broken)

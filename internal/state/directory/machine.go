@@ -3,17 +3,19 @@ package directory
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/auditlog"
+	"github.com/holdfast-db/holdfast/internal/state/changelog"
 	"github.com/holdfast-db/holdfast/internal/state/invariant"
 )
 
-// AllSpecsBytesMax limits the total encoded size of all event specs, because every node keeps them in memory and in
-// snapshots.
+// AllSpecsBytesMax limits the total encoded size of the specs of all unfinished events, because every node keeps them
+// in memory and in snapshots.
 const AllSpecsBytesMax = 256 << 20
 
 // Compile-time check that a single spec of maximum size fits within AllSpecsBytesMax.
@@ -24,12 +26,29 @@ type Config struct {
 	Shards int // initial number of shards, excluding the directory; at least 1
 }
 
-// Assignment says which shard owns an event. It changes only when the event is moved or deleted.
+// Assignment says which shard owns an event. It changes only when the event is moved, finished or deleted.
 type Assignment struct {
 	Event     holdfast.EventID
 	Shard     holdfast.ShardID
-	Spec      *eventspec.Spec // the spec that the event was created with; must not be modified
-	MoveCount uint16          // how often the event has moved to another shard
+	MoveCount uint16 // how often the event has moved to another shard
+
+	Name, Organization string
+	Show               string // see eventspec.Spec.ShowName
+	Deleted            bool
+
+	// FirstSpec is the spec that the event was created with, and must not be modified. It is nil once the event is
+	// finished or deleted. FirstSpecBytes is its encoded size, or 0.
+	FirstSpec      *eventspec.Spec
+	FirstSpecBytes int
+}
+
+func newAssignment(id holdfast.EventID, shard holdfast.ShardID, spec *eventspec.Spec, specBytes int) Assignment {
+	return Assignment{Event: id, Shard: shard, Name: spec.Name, Organization: spec.Organization, Show: spec.ShowName(),
+		FirstSpec: spec, FirstSpecBytes: specBytes}
+}
+
+func (a *Assignment) showKey() eventspec.ShowKey {
+	return eventspec.ShowKey{Organization: a.Organization, Name: a.Show}
 }
 
 // Machine is the replicated state machine of the event directory, which records the shard that stores each event.
@@ -52,11 +71,14 @@ type Machine struct {
 	recordsBytes  int                     // the sum of their sizes
 	cluster       cluster
 
-	// The next four fields are derived from the list of events and their shards (assignments).
-	byName         map[string]holdfast.EventID
-	dates          map[eventspec.ShowKey][]holdfast.EventID // of each show, without deleted ones
-	eventsPerShard []int                                    // number of events of each shard; shard 1 is at index 0
-	specBytes      int                                      // total encoded size of all event specs
+	// The next five fields are derived from the list of events and their shards (assignments).
+	byName                map[string]holdfast.EventID
+	dates                 map[eventspec.ShowKey][]holdfast.EventID // of each show, without deleted ones
+	eventsPerShard        []int                                    // unfinished events of each shard; shard 1 is at index 0
+	specBytes             int                                      // sum of FirstSpecBytes
+	eventsPerOrganization map[string]int                           // without deleted ones; an organization that has only those counts 0
+
+	changes *changelog.Log // see Changes
 
 	hashRequested bool // the last entry had a HashState command
 	decoder       command.Decoder
@@ -71,6 +93,9 @@ func New(cfg Config) *Machine {
 		byName:         map[string]holdfast.EventID{},
 		dates:          map[eventspec.ShowKey][]holdfast.EventID{},
 		eventsPerShard: make([]int, cfg.Shards),
+
+		eventsPerOrganization: map[string]int{},
+		changes:               &changelog.Log{},
 	}
 }
 
@@ -137,6 +162,9 @@ func (m *Machine) execute(cmd []byte, author string) command.Result {
 			return m.freeName(c.Spec, c.Event)
 		}
 		return m.assign(c.Spec)
+	case *command.FinishEvents:
+		m.finishEvents(c.Events)
+		return command.Result{Outcome: holdfast.OK}
 	case *command.PutKey:
 		return m.putKey(c.Key)
 	case *command.PutUser:
@@ -180,42 +208,84 @@ func (m *Machine) assign(spec eventspec.Spec) command.Result {
 	encoded := spec.Append(m.specBuffers[0][:0])
 	m.specBuffers[0] = encoded
 	if a, ok := m.Assignment(spec.Name); ok {
-		r := command.Result{Outcome: holdfast.OK, Event: a.Event, Shard: a.Shard}
-		m.specBuffers[1] = a.Spec.Append(m.specBuffers[1][:0])
-		if !bytes.Equal(encoded, m.specBuffers[1]) {
-			r.Outcome = holdfast.EventConflict
+		r := command.Result{Outcome: holdfast.EventConflict, Event: a.Event, Shard: a.Shard}
+		if a.FirstSpec == nil {
+			return r
+		}
+		m.specBuffers[1] = a.FirstSpec.Append(m.specBuffers[1][:0])
+		if bytes.Equal(encoded, m.specBuffers[1]) {
+			r.Outcome = holdfast.OK
 		}
 		return r
 	}
-	if len(m.assignments) == m.shardCount*holdfast.EventsPerShardMax || m.specBytes+len(encoded) > AllSpecsBytesMax {
-		return command.Result{Outcome: holdfast.EventsFull}
-	}
-	a := Assignment{Event: holdfast.EventID(len(m.assignments) + 1), Shard: m.leastLoadedShard(), Spec: &spec}
-	if dates := m.dates[spec.ShowKey()]; len(dates) > 0 {
+	a := newAssignment(holdfast.EventID(len(m.assignments)+1), m.leastLoadedShard(), &spec, len(encoded))
+	if dates := m.dates[a.showKey()]; len(dates) > 0 {
 		a.Shard = m.assignments[dates[0]-1].Shard
-		if len(dates) >= eventspec.DatesMax || m.eventsPerShard[a.Shard-1] >= holdfast.EventsPerShardMax {
-			return command.Result{Outcome: holdfast.EventsFull}
-		}
 	}
-	m.add(a, len(encoded))
+	if reason := m.reachedLimit(&a); reason != "" {
+		return command.Result{Outcome: holdfast.EventsFull, Reason: reason}
+	}
+	m.add(a)
 	return command.Result{Outcome: holdfast.OK, Event: a.Event, Shard: a.Shard}
+}
+
+// reachedLimit says which limit leaves no room for a new event, and what to do. It returns "" if there is room.
+func (m *Machine) reachedLimit(a *Assignment) string {
+	dates := len(m.dates[a.showKey()])
+	shardIsFull := m.eventsPerShard[a.Shard-1] >= holdfast.EventsPerShardMax
+	switch {
+	case dates >= eventspec.DatesMax:
+		return fmt.Sprintf("a show has at most %d dates, past ones included: give further dates another show name",
+			eventspec.DatesMax)
+	case shardIsFull && dates > 0:
+		return fmt.Sprintf("the dates of this show are on shard %s, which has its %d unfinished events: give the date "+
+			"another show name, or ask an operator to move other events away with: holdfast event move",
+			a.Shard, holdfast.EventsPerShardMax)
+	case shardIsFull:
+		return fmt.Sprintf("every shard has its %d unfinished events: close the sales that have ended, "+
+			"or ask an operator to add a shard with: holdfast cluster shards add", holdfast.EventsPerShardMax)
+	case m.specBytes+a.FirstSpecBytes > AllSpecsBytesMax:
+		return fmt.Sprintf("the descriptions of the cluster's unfinished events have their %d MiB: "+
+			"delete drafts, close the sales that have ended, or wait until events are over", AllSpecsBytesMax>>20)
+	case len(m.assignments) == holdfast.EventsMax:
+		return "the cluster has used all its event ids: new events need a new cluster"
+	}
+	return ""
 }
 
 // freeName makes the name of a deleted event available for a new event. The command may be a late retry, so it is
 // refused if a newer event has taken the name.
 func (m *Machine) freeName(deleted eventspec.Spec, id holdfast.EventID) command.Result {
 	a, ok := m.Assignment(deleted.Name)
-	if !ok || id != a.Event || a.Spec.Organization != deleted.Organization {
+	if !ok || id != a.Event || a.Organization != deleted.Organization {
 		return command.Result{Outcome: holdfast.EventUnknown}
 	}
-	m.specBytes += len(deleted.Append(nil)) - len(a.Spec.Append(nil))
-	show := a.Spec.ShowKey()
+	show := a.showKey()
 	m.dates[show] = slices.DeleteFunc(m.dates[show], func(date holdfast.EventID) bool { return date == id })
-	a.Spec = &deleted
-	m.assignments = slices.Clone(m.assignments) // copy, because a StateView may still read the old slice
-	m.assignments[a.Event-1] = a
+	m.eventsPerOrganization[a.Organization]--
 	delete(m.byName, deleted.Name)
+	m.finishEvents([]holdfast.EventID{id})
+	m.assignments[id-1].Deleted = true
+	m.changes.Add(id)
 	return command.Result{Outcome: holdfast.OK, Event: a.Event, Shard: a.Shard}
+}
+
+// finishEvents drops the first specs of events, and takes them out of the counts. It skips events that do not exist.
+// Afterwards no StateView shares the assignments.
+func (m *Machine) finishEvents(ids []holdfast.EventID) {
+	m.assignments = slices.Clone(m.assignments)
+	for _, id := range ids {
+		a, _ := m.ByID(id)
+		if a.FirstSpec == nil {
+			continue
+		}
+		m.eventsPerShard[a.Shard-1]--
+		m.specBytes -= a.FirstSpecBytes
+		a.FirstSpec = nil
+		a.FirstSpecBytes = 0
+		m.assignments[id-1] = a
+		m.changes.Add(id)
+	}
 }
 
 // reassign records the shard to which an event has moved.
@@ -227,30 +297,42 @@ func (m *Machine) reassign(c *command.ReassignEvent) holdfast.Outcome {
 	case int(c.To) > m.shardCount:
 		return holdfast.EventConflict
 	case c.MoveNumber > a.MoveCount:
-		m.eventsPerShard[a.Shard-1]--
-		m.eventsPerShard[c.To-1]++
+		if a.FirstSpec != nil {
+			m.eventsPerShard[a.Shard-1]--
+			m.eventsPerShard[c.To-1]++
+		}
 		a.Shard = c.To
 		a.MoveCount = c.MoveNumber
 		m.assignments = slices.Clone(m.assignments) // copy, because a StateView may still read the old slice
 		m.assignments[a.Event-1] = a
+		m.changes.Add(a.Event)
 	}
 	return holdfast.OK
 }
 
-// leastLoadedShard returns the shard with the fewest events. Ties go to the lowest shard number.
+// leastLoadedShard returns the shard with the fewest unfinished events. Ties go to the lowest shard number.
 func (m *Machine) leastLoadedShard() holdfast.ShardID {
 	return holdfast.ShardID(slices.Index(m.eventsPerShard, slices.Min(m.eventsPerShard)) + 1)
 }
 
-func (m *Machine) add(a Assignment, specBytes int) {
+func (m *Machine) add(a Assignment) {
 	m.assignments = append(m.assignments, a)
-	if a.Spec.Status != eventspec.StatusDeleted {
-		m.byName[a.Spec.Name] = a.Event
-		m.dates[a.Spec.ShowKey()] = append(m.dates[a.Spec.ShowKey()], a.Event)
+	m.changes.Add(a.Event)
+	live := 0
+	if !a.Deleted {
+		live = 1
+		m.byName[a.Name] = a.Event
+		m.dates[a.showKey()] = append(m.dates[a.showKey()], a.Event)
 	}
-	m.eventsPerShard[a.Shard-1]++
-	m.specBytes += specBytes
+	m.eventsPerOrganization[a.Organization] += live
+	if a.FirstSpec != nil {
+		m.eventsPerShard[a.Shard-1]++
+		m.specBytes += a.FirstSpecBytes
+	}
 }
+
+// Changes returns the log of the events whose assignment is new or has changed. Apply writes to it.
+func (m *Machine) Changes() *changelog.Log { return m.changes }
 
 // Index returns the log index of the last entry applied.
 func (m *Machine) Index() uint64 { return m.index }

@@ -97,10 +97,10 @@ func TestEventsSpreadOverTheShardsAndKeepTheirNumbers(t *testing.T) {
 				i, want.name, got.Outcome, got.Event, got.Shard, want.event, want.shard)
 		}
 	}
-	if a, ok := d.m.Assignment("c"); !ok || a.Event != 3 || a.Spec.Title != "The c" {
+	if a, ok := d.m.Assignment("c"); !ok || a.Event != 3 || a.FirstSpec.Title != "The c" {
 		t.Errorf("by name: %+v, %v", a, ok)
 	}
-	if a, ok := d.m.ByID(5); !ok || a.Spec.Name != "e" {
+	if a, ok := d.m.ByID(5); !ok || a.Name != "e" {
 		t.Errorf("by ID: %+v, %v", a, ok)
 	}
 	for _, id := range []holdfast.EventID{0, 6} {
@@ -149,7 +149,7 @@ func TestANameBelongsToOneDescription(t *testing.T) {
 	if got.Outcome != holdfast.EventConflict || got.Event != 2 || got.Shard != 2 {
 		t.Errorf("with another description: %s %s on shard %s", got.Outcome, got.Event, got.Shard)
 	}
-	if a, _ := d.m.Assignment("b"); a.Spec.Units() != 10 {
+	if a, _ := d.m.Assignment("b"); a.FirstSpec.Units() != 10 {
 		t.Error("the description was replaced")
 	}
 }
@@ -158,13 +158,30 @@ func TestAFullDirectoryRefuses(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
 	for i := range holdfast.EventsPerShardMax {
 		s := spec(fmt.Sprintf("event-%d", i), 1)
-		d.m.add(Assignment{Event: holdfast.EventID(i + 1), Shard: 1, Spec: &s}, len(s.Append(nil)))
+		d.m.add(newAssignment(holdfast.EventID(i+1), 1, &s, len(s.Append(nil))))
 	}
-	if got := d.assign(spec("one-more", 1)); got.Outcome != holdfast.EventsFull || got.Event != 0 {
+	if got := d.assign(spec("one-more", 1)); got.Outcome != holdfast.EventsFull || got.Event != 0 ||
+		!strings.Contains(got.Reason, "holdfast cluster shards add") {
 		t.Errorf("above the maximum number of events: %s %s", got.Outcome, got.Event)
 	}
 	if got := d.assign(spec("event-7", 1)); got.Outcome != holdfast.OK || got.Event != 8 {
 		t.Errorf("a repetition in a full directory: %s %s", got.Outcome, got.Event)
+	}
+	d.apply(&command.FinishEvents{Events: []holdfast.EventID{8, 8, 99_999}})
+	if got := d.assign(spec("one-more", 1)); got.Outcome != holdfast.OK || got.Event != holdfast.EventsPerShardMax+1 {
+		t.Errorf("after an event has finished: %s %s", got.Outcome, got.Event)
+	}
+	if got := d.assign(spec("two-more", 1)); got.Outcome != holdfast.EventsFull {
+		t.Errorf("an event that was reported twice made room for two: %s", got.Outcome)
+	}
+	if got := d.assign(spec("event-7", 1)); got.Outcome != holdfast.EventConflict || got.Event != 8 {
+		t.Errorf("a finished event has lost its name: %s %s", got.Outcome, got.Event)
+	}
+	var snapshot bytes.Buffer
+	_, _ = d.m.StateView().WriteTo(&snapshot)
+	restored, err := Restore(Config{Shards: 1}, &snapshot)
+	if err != nil || len(restored.Check()) > 0 || restored.StateView().Digest() != d.m.StateView().Digest() {
+		t.Errorf("a directory with a finished event is not restored as it was: %v", err)
 	}
 
 	heavy := New(Config{Shards: 1})
@@ -302,14 +319,14 @@ func TestCheckFindsViolations(t *testing.T) {
 	for name, damage := range map[string]func(*Machine){
 		"number":             func(m *Machine) { m.assignments[1].Event = 7 },
 		"owner":              func(m *Machine) { m.assignments[1].Shard = 9 },
-		"name twice":         func(m *Machine) { m.assignments[1].Spec = m.assignments[0].Spec },
+		"name twice":         func(m *Machine) { m.assignments[1].Name = m.assignments[0].Name },
 		"index":              func(m *Machine) { m.byName["a"] = 2 },
 		"name without event": func(m *Machine) { m.byName["z"] = 1 },
 		"counter":            func(m *Machine) { m.eventsPerShard[0]++ },
 		"bytes":              func(m *Machine) { m.specBytes++ },
 		"number of shards":   func(m *Machine) { m.shardCount++ },
 		"first members":      func(m *Machine) { m.addedShards[0][0].Address = "" },
-		"description":        func(m *Machine) { m.assignments[0].Spec.Currency = "Euro" },
+		"description":        func(m *Machine) { m.assignments[0].FirstSpec.Currency = "Euro" },
 	} {
 		d := driver{t: t, m: New(Config{Shards: 2})}
 		d.assign(spec("a", 1))
@@ -341,7 +358,7 @@ func TestADeletedEventFreesItsName(t *testing.T) {
 		got.Event != 1 {
 		t.Errorf("deleting: %s, event %s", got.Outcome, got.Event)
 	}
-	if before[0].Spec.Status == eventspec.StatusDeleted {
+	if before[0].Deleted {
 		t.Error("a view changed")
 	}
 	if got := d.assign(first); got.Outcome != holdfast.OK || got.Event != 2 {

@@ -47,9 +47,9 @@ func (m *Machine) OrganizationNames() (names []string) {
 	for _, u := range m.users {
 		names = append(names, u.Organization)
 	}
-	for _, a := range m.assignments {
-		if a.Spec.Organization != "" {
-			names = append(names, a.Spec.Organization)
+	for name := range m.eventsPerOrganization {
+		if name != "" {
+			names = append(names, name)
 		}
 	}
 	slices.Sort(names)

@@ -9,6 +9,7 @@ import (
 	"hash/crc32"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -21,14 +22,17 @@ import (
 // A snapshot has this layout, with little-endian integers:
 //
 //	"HFDR" | format uint32 | shards uint32 | index uint64 | clock µs uint64 | wall ms int64 | count uint32
-//	count × (shard uint16 | moves uint16 | bytes uint32 | encoded spec)
+//	count × (shard uint16 | moves uint16 | state uint8 | bytes uint32 | content)
 //	bytes uint32 | the struct snapshotTables, in CBOR
 //	crc32c uint32, over everything before it
+//
+// The content of an unfinished event is its encoded first spec. That of any other is its name, its organization and its
+// show, with a line feed after each of the first two.
 //
 // Equal states produce equal bytes. Event ids are not stored, but follow from the order of the list.
 const (
 	snapshotMagic  = "HFDR"
-	snapshotFormat = 5
+	snapshotFormat = 6
 
 	snapshotHeaderBytes = len(snapshotMagic) + 4 + 4 + 8 + 8 + 8 + 4
 )
@@ -111,9 +115,9 @@ func (v *StateView) WriteTo(w io.Writer) (int64, error) {
 	}
 	for _, a := range v.assignments {
 		b = binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint16(b, uint16(a.Shard)), a.MoveCount)
+		b = append(b, a.state())
 		at := len(b)
-		b = append(b, 0, 0, 0, 0)
-		b = a.Spec.Append(b)
+		b = a.appendContent(append(b, 0, 0, 0, 0))
 		binary.LittleEndian.PutUint32(b[at:], uint32(len(b)-at-4))
 		if len(b) >= 64<<10 { // flush every 64 KiB, to keep the buffer small
 			if err := flush(); err != nil {
@@ -130,6 +134,43 @@ func (v *StateView) WriteTo(w io.Writer) (int64, error) {
 	}
 	n, err := w.Write(binary.LittleEndian.AppendUint32(nil, sum))
 	return total + int64(n), err
+}
+
+// The states of an event in a snapshot.
+const (
+	stateUnfinished = iota
+	stateFinished
+	stateDeleted
+)
+
+func (a *Assignment) state() byte {
+	switch {
+	case a.Deleted:
+		return stateDeleted
+	case a.FirstSpec == nil:
+		return stateFinished
+	}
+	return stateUnfinished
+}
+
+func (a *Assignment) appendContent(b []byte) []byte {
+	if a.FirstSpec != nil {
+		return a.FirstSpec.Append(b)
+	}
+	return append(b, a.Name+"\n"+a.Organization+"\n"+a.Show...)
+}
+
+// decodeAssignment returns an assignment without its id, shard and moves.
+func decodeAssignment(state byte, content []byte) (Assignment, error) {
+	if state == stateUnfinished {
+		spec, err := eventspec.Decode(content)
+		return newAssignment(0, 0, &spec, len(content)), err
+	}
+	names := strings.SplitN(string(content), "\n", 3)
+	if state > stateDeleted || len(names) != 3 {
+		return Assignment{}, damaged("state %d, %d names", state, len(names))
+	}
+	return Assignment{Name: names[0], Organization: names[1], Show: names[2], Deleted: state == stateDeleted}, nil
 }
 
 // Restore reads a snapshot. It returns an error if the snapshot is damaged, of another format, or from a cluster that
@@ -184,35 +225,31 @@ func Restore(cfg Config, r io.Reader) (*Machine, error) {
 }
 
 func (m *Machine) restoreAssignment(in *checksumReader) error {
-	b, err := in.take(8)
+	b, err := in.take(9)
 	if err != nil {
 		return err
 	}
 	shard := binary.LittleEndian.Uint16(b)
 	moves := binary.LittleEndian.Uint16(b[2:])
-	size := binary.LittleEndian.Uint32(b[4:])
+	state := b[4]
+	size := binary.LittleEndian.Uint32(b[5:])
 	if shard < 1 || int(shard) > m.shardCount || size > holdfast.SpecBytesMax {
 		return damaged("shard %d, %d bytes", shard, size)
 	}
 	if b, err = in.take(int(size)); err != nil {
 		return err
 	}
-	spec, err := eventspec.Decode(b)
+	a, err := decodeAssignment(state, b)
 	if err != nil {
 		return err
 	}
-	if _, twice := m.byName[spec.Name]; twice && spec.Status != eventspec.StatusDeleted {
-		return damaged("%q stands twice", spec.Name)
+	if _, twice := m.byName[a.Name]; twice && !a.Deleted {
+		return damaged("%q stands twice", a.Name)
 	}
-	m.add(
-		Assignment{
-			Event:     holdfast.EventID(len(m.assignments) + 1),
-			Shard:     holdfast.ShardID(shard),
-			Spec:      &spec,
-			MoveCount: moves,
-		},
-		int(size),
-	)
+	a.Event = holdfast.EventID(len(m.assignments) + 1)
+	a.Shard = holdfast.ShardID(shard)
+	a.MoveCount = moves
+	m.add(a)
 	return nil
 }
 

@@ -48,7 +48,7 @@ func checkMoves(states []archive.State) error {
 	for _, a := range dir.Assignments() {
 		if !isOnOneShard(a, shards) {
 			return invalid("at", "%s moved to another shard at about that time; nothing was restored: "+
-				"choose a moment a few seconds earlier or later", a.Spec.Name)
+				"choose a moment a few seconds earlier or later", a.Name)
 		}
 	}
 	return nil

@@ -7,14 +7,15 @@ import (
 	"net"
 	"slices"
 	"time"
-
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // This file has the requests between members. A connection carries one:
 //
 //	request:  operation uint8 | count uint16 | count hashes
 //	answer:   1 if the member has all these files, or else 0 | for opFetch, the content of the first
+
+// HashesPerRequestMax is how many files one request can ask about.
+const HashesPerRequestMax = 4096
 
 const (
 	opHas   = 1
@@ -32,7 +33,7 @@ func (s *Store) Serve(conn net.Conn) error {
 		return err
 	}
 	count := int(binary.LittleEndian.Uint16(head[1:]))
-	if head[0] != opHas && head[0] != opFetch || count == 0 || count > holdfast.EventsPerShardMax {
+	if head[0] != opHas && head[0] != opFetch || count == 0 || count > HashesPerRequestMax {
 		return fmt.Errorf("invalid request %d for %d files", head[0], count)
 	}
 	hashes := make([]Hash, count)
@@ -58,8 +59,8 @@ func (s *Store) HasAll(hashes []Hash) bool {
 	return !slices.ContainsFunc(hashes, func(h Hash) bool { return !s.Has(h) })
 }
 
-// PeerHas reports whether the member at the other end has all these files, of which there must be at least one. It
-// returns false if the member does not answer.
+// PeerHas reports whether the member at the other end has all these files, of which there must be 1 to
+// HashesPerRequestMax. It returns false if the member does not answer.
 func PeerHas(conn net.Conn, hashes []Hash) bool {
 	return request(idleConn{conn, hasTimeout}, opHas, hashes) == nil
 }

@@ -72,7 +72,7 @@ func (m *model) createEvent(c *command.PutEvent) holdfast.Outcome {
 		return holdfast.EventUnknown
 	case len(c.Spec.Removed) > 0:
 		return holdfast.EventConflict
-	case len(m.events)+len(m.cold) >= m.limits.events:
+	case len(m.events) >= m.limits.events:
 		return holdfast.EventsFull
 	}
 	e := &modelEvent{
@@ -119,11 +119,22 @@ func (m *model) putPicture(e *modelEvent, c *command.PutPicture) holdfast.Outcom
 	switch {
 	case hash != e.spec.Details.Picture.Hash:
 		return holdfast.EventChanged
-	case m.pictures[hash] == nil && len(m.pictures) >= m.limits.pictures:
+	case m.pictures[hash] == nil && !m.hasRoomForPicture():
 		return holdfast.PicturesFull
 	}
 	m.pictures[hash] = c.Data
 	return holdfast.OK
+}
+
+// hasRoomForPicture leaves the pictures of finished events out, until there are eight times as many as the limit.
+func (m *model) hasRoomForPicture() bool {
+	inUse := map[[32]byte]bool{}
+	for _, e := range m.events {
+		if hash := e.spec.Details.Picture.Hash; m.pictures[hash] != nil && !e.isFinished() {
+			inUse[hash] = true
+		}
+	}
+	return len(inUse) < m.limits.pictures && len(m.pictures) < 8*m.limits.pictures
 }
 
 func (m *model) dropUnusedPictures() {

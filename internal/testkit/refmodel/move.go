@@ -116,7 +116,7 @@ func (m *model) unpack(p *parcel, c *command.MoveEvent) holdfast.Outcome {
 	switch {
 	case m.sharesIDs(p):
 		return holdfast.EventConflict
-	case len(m.events)+len(m.cold) >= m.limits.events, len(m.pictures) >= m.limits.pictures:
+	case len(m.events) >= m.limits.events, !m.hasRoomForPicture():
 		return holdfast.EventsFull
 	}
 	m.moves[c.Event] = modelMove{number: c.MoveNumber, to: c.To}

@@ -41,9 +41,14 @@ func (m *model) offloadEvent(e *modelEvent, c *command.OffloadEvent) holdfast.Ou
 	return holdfast.OK
 }
 
+// isFinished reports whether an event sells nothing more.
+func (e *modelEvent) isFinished() bool {
+	hasEnd := e.isVisible() && e.spec.EndMs() != 0
+	return e.sale == holdfast.SaleClosed && !e.isDeleted() && (!hasEnd || e.over || e.isCancelled())
+}
+
 // goesOn reports whether an event is not finished, or has pending work.
 func (m *model) goesOn(e *modelEvent) bool {
-	hasEnd := e.isVisible() && e.spec.EndMs() != 0
 	waits := func(h *modelHold) bool { return h.order == nil || h.deadline != 0 }
 	disputed := func(p *modelPayment) bool { return p.dispute == holdfast.DisputeOpened }
 	hasBuyersToTell := false
@@ -51,7 +56,7 @@ func (m *model) goesOn(e *modelEvent) bool {
 		hasBuyersToTell = hasBuyersToTell || orders > 0
 	}
 	switch {
-	case e.sale != holdfast.SaleClosed, hasEnd && !e.over && !e.isCancelled(), len(e.effects) > 0, hasBuyersToTell,
+	case !e.isFinished(), len(e.effects) > 0, hasBuyersToTell,
 		slices.ContainsFunc(m.holdsIn(e), waits), slices.ContainsFunc(e.payments, disputed):
 		return true
 	}

@@ -17,7 +17,7 @@ import (
 func modelFor(cfg fsm.Config) *model {
 	return newModel(cfg.Shard, modelLimits{
 		outcomes:    cmp.Or(cfg.OutcomesMax, fsm.OutcomesMaxDefault),
-		events:      cmp.Or(cfg.TablesMax, holdfast.EventsPerShardMax),
+		events:      cmp.Or(cfg.TablesMax, holdfast.EventsInMemoryMax),
 		pictures:    cmp.Or(cfg.TablesMax-min(cfg.TablesMax, 1), 128),
 		codes:       cmp.Or(cfg.TablesMax, holdfast.CodesPerEventMax),
 		scans:       cmp.Or(4*cfg.TablesMax, holdfast.ScansPerEventMax),

@@ -1,0 +1,81 @@
+package fsm
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+func putSmall(id holdfast.EventID) *command.PutEvent {
+	return &command.PutEvent{Header: command.Header{Event: id}, Spec: eventspec.Spec{
+		Name: fmt.Sprint("small-", uint32(id)), Currency: "eur", Tiers: []eventspec.Tier{{Name: "one"}},
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1}}}}
+}
+
+// finish closes the sale of an event without a date.
+func (s *shard) finish(id holdfast.EventID) {
+	s.Helper()
+	s.must(holdfast.OK, &command.SetSale{Header: command.Header{Event: id}, State: holdfast.SaleOpen})
+	s.must(holdfast.OK, &command.SetSale{Header: command.Header{Event: id}, State: holdfast.SaleClosed})
+}
+
+func (s *shard) offload(id holdfast.EventID) {
+	s.Helper()
+	s.must(holdfast.OK, &command.OffloadEvent{Header: command.Header{Event: id}})
+}
+
+func (s *shard) reload(id holdfast.EventID) {
+	s.Helper()
+	at := command.Header{Event: id}
+	cold := s.m.Cold(id)
+	s.must(holdfast.OK, &command.FinishOffload{Header: at, Hash: cold.Hash})
+	s.must(holdfast.OK, &command.ReloadEvent{Header: at, Hash: cold.Hash, Data: cold.Data})
+}
+
+func TestOffloadedEventMakesRoomAndReturnsToAFullShard(t *testing.T) {
+	s := &shard{TB: t, m: New(Config{Shard: 3, TablesMax: 2})}
+	s.entry(1000)
+	s.must(holdfast.OK, putSmall(1))
+	s.must(holdfast.OK, putSmall(2))
+	s.must(holdfast.EventsFull, putSmall(3))
+	s.finish(1)
+	s.offload(1)
+	s.must(holdfast.OK, putSmall(3))
+	s.reload(1)
+	equal(t, "events in memory", s.m.Stats().Events, 3)
+	s.must(holdfast.EventsFull, putSmall(4))
+}
+
+func TestCrowdedShardOffloadsEarly(t *testing.T) {
+	const month = 30 * 86_400_000
+	s := newShard(t)
+	var cmds []command.Command
+	for id := holdfast.EventID(1); id <= finishedInMemory+1; id++ {
+		cmds = append(cmds, putSmall(id),
+			&command.SetSale{Header: command.Header{Event: id}, State: holdfast.SaleOpen},
+			&command.SetSale{Header: command.Header{Event: id}, State: holdfast.SaleClosed})
+	}
+	s.entry(0, cmds...)
+	now := s.m.WallMs()
+	equal(t, "due in a crowded shard", s.m.NextOffload(now, month), 1)
+	s.offload(1)
+	equal(t, "due with one event fewer", s.m.NextOffload(now, month), 0)
+	s.reload(1)
+	equal(t, "due after a reload", s.m.NextOffload(now, month), 2)
+}
+
+func TestViewOfOneEventDoesNotCopyTheOthers(t *testing.T) {
+	allocations := func(events holdfast.EventID) float64 {
+		s := newShard(t)
+		var cmds []command.Command
+		for id := range events {
+			cmds = append(cmds, putSmall(id+1))
+		}
+		s.entry(0, cmds...)
+		return testing.AllocsPerRun(10, func() { s.m.StateViewOf(1).Release() })
+	}
+	equal(t, "allocations beside 100 events", allocations(100), allocations(1))
+}
