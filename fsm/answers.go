@@ -252,6 +252,10 @@ var viewAnswers = query.Table(
 		return sv.Affected(c.Event), nil
 	}),
 
+	query.Answer(query.Messages, func(sv *StateView, c *query.Call, _ query.None) ([]holdfast.Message, error) {
+		return sv.Messages(c.Event), nil
+	}),
+
 	query.Answer(query.Effects, func(sv *StateView, _ *query.Call, q query.EffectsRequest) (query.EffectPage, error) {
 		effects := sv.Effects(q.From, effectsPerPage+1)
 		if len(effects) > effectsPerPage {

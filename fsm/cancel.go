@@ -28,6 +28,8 @@ func (m *Machine) cancelEvent(e *event, c *command.CancelEvent) holdfast.Outcome
 	}
 	m.closeAndEndHolds(e, holdfast.HoldReleased)
 	e.orderSweeps = orderSweeps{}
+	e.finishMessage()
+	e.life.CancellationText = c.Text
 	m.startOrderSweep(e, holdfast.NotificationEventCancelled, m.nextOrderSlot())
 	m.announce(e)
 	return holdfast.OK
@@ -41,6 +43,9 @@ func (m *Machine) notifyOrRefund(e *event, order uint32, reason holdfast.Notific
 	switch {
 	case h.Event != e.index || m.state.ownTickets(&o) == 0:
 		return false
+	case reason == holdfast.NotificationMessage:
+		m.mailMessage(e, order)
+		return true
 	case reason != holdfast.NotificationEventCancelled:
 		m.notify(order, reason)
 		return true
@@ -57,6 +62,7 @@ func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
 	s := &sv.state
 	e := sv.event(id)
 	toRefund := map[holdfast.OrderID]ticketSet{} // by the order that has paid, which may be of another date
+	holders := map[holdfast.MailHash]bool{}
 	for _, o := range s.ordersOf(e) {
 		if s.ownTickets(o) == 0 {
 			continue
@@ -68,9 +74,13 @@ func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
 		if s.detailsOf(o).MailHash != (holdfast.MailHash{}) {
 			a.Mails++
 		}
+		for address := range s.holdersOf(o) {
+			holders[address] = true
+		}
 		payer, paid := s.paidIn(o, s.ownTickets(o))
 		toRefund[payer] |= paid
 	}
+	a.Holders = int64(len(holders))
 	for slot, o := range s.ordersOfShow(e) {
 		tickets := toRefund[s.holds.At(o.Hold).ID.Order()]
 		if tickets == 0 {

@@ -39,6 +39,7 @@ var handlers = byKind(
 	newChangeHandler((*Machine).postponeEvent),
 	newChangeHandler((*Machine).changeVenue),
 	newChangeHandler((*Machine).cancelEvent),
+	newChangeHandler((*Machine).mailHoldersOfEvent),
 	newChangeHandler((*Machine).allocate),
 	newHandler((*Machine).deleteEvent, (*Machine).fillDeleteEventResult),
 	withEventInResult(newHandler((*Machine).setSale, nil)),

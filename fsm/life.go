@@ -38,12 +38,20 @@ type eventLife struct {
 	// ReloadedMs is the wall clock at which the event came back from a cold file; 0 if its sale has opened since.
 	ReloadedMs int64 `cbor:"20,keyasint,omitzero"`
 	// ArrivalChange is the change number at which the event came from another shard, or 0: see placeInFeed.
-	ArrivalChange uint64 `cbor:"30,keyasint,omitzero"`
+	ArrivalChange uint64 `cbor:"21,keyasint,omitzero"`
+
+	// Messages are the organizer's mails to the holders, oldest first. Mailed has the hashes of the addresses that have
+	// got the latest, one after the other, until its sweep ends. It is only appended to.
+	Messages []message `cbor:"22,keyasint,omitempty"`
+	Mailed   []byte    `cbor:"23,keyasint,omitempty"`
+	// The organizer's own words in the mails about the latest postponement, and about the cancellation.
+	PostponementText string `cbor:"24,keyasint,omitzero"`
+	CancellationText string `cbor:"25,keyasint,omitzero"`
 }
 
 // lifeBytesMax limits an encoded eventLife. A remembered seat has up to four names.
 const lifeBytesMax = keptOffMax*(4*holdfast.NameBytesMax+32) + cashiersMax*(command.AuthorBytesMax+2) +
-	letterheadsMax*letterheadBytesMax + dateMovesMax*dateMoveBytesMax + 1<<20
+	letterheadsMax*letterheadBytesMax + dateMovesMax*dateMoveBytesMax + wordsBytesMax + mailedBytesMax + 1<<20
 
 func (l *eventLife) write(f *frame.Writer) {
 	packed := codec.Append(nil, l)
@@ -71,7 +79,7 @@ func (l *eventLife) read(f *frame.Reader) {
 func (l *eventLife) withinLimits() bool {
 	return len(l.Postponements) <= postponementsMax+1 && len(l.Allocated)+len(l.RemovedBlocks) <= keptOffMax &&
 		len(l.Refusals) <= refusalsMax && len(l.Cashiers) <= cashiersMax && len(l.Letterheads) <= letterheadsMax &&
-		len(l.Moves) <= dateMovesMax
+		len(l.Moves) <= dateMovesMax && l.messagesWithinLimits()
 }
 
 // liveEvent returns the event with this id; nil if the shard does not have it, or if it is deleted.

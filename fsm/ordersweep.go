@@ -26,12 +26,20 @@ func (a orderSweep) running() bool { return a.next < a.end }
 
 // sweepReasons lists what an event's sweeps tell the buyers, in the order in which they run.
 var sweepReasons = [...]holdfast.NotificationReason{holdfast.NotificationEventCancelled, holdfast.NotificationPostponed,
-	holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged}
+	holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged, holdfast.NotificationMessage}
 
 // orderSweeps has a sweep for each of sweepReasons.
 type orderSweeps [len(sweepReasons)]orderSweep
 
 func (all *orderSweeps) running() bool { return slices.ContainsFunc(all[:], orderSweep.running) }
+
+// possibleSweeps returns the sweeps that a snapshot stores. Only an event with messages can have the last one.
+func (e *event) possibleSweeps() []orderSweep {
+	if len(e.life.Messages) == 0 {
+		return e.orderSweeps[:len(e.orderSweeps)-1]
+	}
+	return e.orderSweeps[:]
+}
 
 // await reports whether a sweep has yet to reach an order.
 func (all *orderSweeps) await(order uint32) bool {
@@ -74,6 +82,7 @@ func (m *Machine) continueOrderSweeps() {
 				}
 			}
 		}
+		e.finishMessage()
 		m.orderSweepRunning = m.orderSweepRunning || e.orderSweeps.running()
 	}
 }

@@ -62,7 +62,7 @@ func (m *Machine) Quote(
 func (m *Machine) DueEffects(max int, visit func(holdfast.Effect) bool) {
 	m.dueEffects.All(func(slot uint32) bool {
 		max--
-		return max >= 0 && visit(m.state.effectView(slot))
+		return max >= 0 && visit(m.state.dueEffectView(slot))
 	})
 }
 
@@ -79,7 +79,7 @@ func (m *Machine) DueMessages(kind holdfast.EffectKind, max int, visit func(hold
 			if !more || left < 0 || effectPriority(effect).Class != class {
 				return false
 			}
-			more = effect.Kind != kind || visit(m.state.effectView(slot))
+			more = effect.Kind != kind || visit(m.state.dueEffectView(slot))
 			return more
 		})
 	}

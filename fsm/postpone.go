@@ -67,6 +67,7 @@ func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Out
 		m.notifyOf(e, e.impactsOf(&next))
 	}
 	if !corrects || next.Postponed != old.Postponed {
+		e.life.PostponementText = c.Text
 		m.startOrderSweep(e, holdfast.NotificationPostponed, latest.OrdersEnd)
 	}
 	e.life.Postponements = append(earlier, latest)

@@ -110,7 +110,7 @@ func (e *event) write(f *frame.Writer) {
 	e.units.Write(f)
 	e.life.write(f)
 	f.Record()
-	for _, a := range e.orderSweeps {
+	for _, a := range e.possibleSweeps() {
 		f.U32(a.next)
 		f.U32(a.end)
 	}
@@ -248,7 +248,7 @@ func readEvent(f *frame.Reader) *event {
 	}
 	e.units.Read(f, &spec)
 	e.life.read(f)
-	for i := range e.orderSweeps {
+	for i := range e.possibleSweeps() {
 		e.orderSweeps[i] = orderSweep{f.U32(), f.U32()}
 	}
 	return e

@@ -271,6 +271,9 @@ func (x *effectRecord) write(f *frame.Writer) {
 	f.U8(uint8(x.Kind))
 	f.U8(uint8(x.State))
 	f.U8(uint8(x.Reason))
+	if x.Reason == holdfast.NotificationMessage {
+		f.U8(x.Message)
+	}
 	f.Bool(x.BlocksSeats)
 	f.U8(x.CodeBytes)
 	f.Bytes(x.lastCode())
@@ -293,6 +296,9 @@ func (x *effectRecord) read(f *frame.Reader) {
 	x.Kind = holdfast.EffectKind(f.U8())
 	x.State = holdfast.EffectState(f.U8())
 	x.Reason = holdfast.NotificationReason(f.U8())
+	if x.Reason == holdfast.NotificationMessage {
+		x.Message = f.U8()
+	}
 	x.BlocksSeats = f.Bool()
 	x.CodeBytes = f.U8()
 	if x.CodeBytes > errorCodeBytesMax {
@@ -372,6 +378,7 @@ func (s *state) validatePayments() error {
 			x.Kind < holdfast.EffectCheckStatus ||
 			x.Kind > holdfast.EffectNotify ||
 			(x.Kind <= holdfast.EffectRefund) != (x.Payment != 0) ||
+			!s.hasItsMessage(x) ||
 			x.NotBefore > math.MaxUint64/2 {
 			return fmt.Errorf("invalid effect in slot %d: %+v", slot, *x)
 		}

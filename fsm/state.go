@@ -284,6 +284,8 @@ type event struct {
 
 	life        eventLife   // its end, its postponements, and the seats that are kept off sale
 	orderSweeps orderSweeps // progress in processing the orders after a change, such as a cancellation
+	// mailed is derived from life.Mailed when a sweep needs it. A StateView must not use it.
+	mailed map[holdfast.MailHash]bool
 
 	// waitlist lists this event's waitlist entries, as indexes into state.waitlist, in the order in which they get
 	// offers. The slice is changed in place, so other goroutines may read only its length through a StateView.
@@ -476,7 +478,8 @@ type effectRecord struct {
 	Reason      holdfast.NotificationReason // what an email or webhook is about
 	BlocksSeats bool                        // whether seats stay unavailable to other buyers until this effect is done
 	CodeBytes   uint8                       // length of Code
-	_           [3]uint8
+	Message     uint8                       // for NotificationMessage, the number of the event's message
+	_           [2]uint8
 	Code        [errorCodeBytesMax]byte // error code of the last try
 
 	// Offer is the hold offered to a waitlisted buyer, for NotificationOffered. For a mail to a friend of the buyer, it is

@@ -50,7 +50,7 @@ type Fees struct {
 
 // Tax is the tax on prices and fees.
 type Tax struct {
-	// Rate of the tax on tickets.
+	// Rate of the tax on tickets. Write 0 if you charge none: without a rate, the checks warn.
 	Percent Percent `yaml:"percent,omitempty" jsonschema:"required" example:"19"`
 	// Rate of the tax on fees.
 	Fees Percent `yaml:"fees,omitempty" default:"that of tickets" example:"19"`
@@ -93,6 +93,7 @@ func (f *reader) readCheckout(in *Checkout) {
 	if in.Mode == holdfast.ModeLive.String() {
 		c.Mode = holdfast.ModeLive
 	}
+	c.TaxFree = in.Tax.Percent != "" && !c.HasTaxRate()
 	seen := map[holdfast.PromoCode]bool{}
 	for i := range in.Promos {
 		field := fmt.Sprintf("checkout.promos[%d]", i)
@@ -128,7 +129,7 @@ func formatCheckout(out *Checkout, c *eventspec.PaymentRules) {
 		return
 	}
 	out.Mode = c.Mode.String()
-	if c.TaxIncluded || c.FeeTax.Set || c.ExtraTax.Set {
+	if c.HasTaxRate() {
 		out.Tax.Percent = formatPercent(uint64(c.TaxBps)) // required, even if it is 0
 	}
 	for i, p := range c.Promos {

@@ -173,6 +173,7 @@ func (f *reader) checkDates() {
 // Describe is like the function Describe, and includes the dates.
 func (f *File) Describe() Event {
 	out := Describe(&f.Spec)
+	out.SkipDefaults = f.SkipDefaults
 	shared := f.Spec.WithoutRemoved()
 	for _, d := range f.Dates {
 		out.Doors = ""

@@ -49,6 +49,9 @@ type Event struct {
 	Embed []string `yaml:"embed,omitempty" example:"[https://www.example.org]"`
 	// Who sells the tickets, as receipts and credit notes say. A change applies to those that are issued later.
 	Seller Seller `yaml:"seller,omitempty"`
+	// List of the organization's defaults that this event does without: `seller`, `tax`, `fees` or `terms`. A new event
+	// gets the others, unless this file has `seller`, `checkout.tax`, `checkout.fees` or a question named `terms`.
+	SkipDefaults []string `yaml:"skip_defaults,omitempty" example:"[fees]"`
 	// Currency of all prices: an ISO 4217 code in lower case.
 	Currency string `yaml:"currency,omitempty" jsonschema:"required" example:"eur"`
 	// Holds and limits.
@@ -151,6 +154,7 @@ func (f *reader) readEvent(in *Event) {
 	f.readExtras(in.Extras)
 	f.readCheckout(in.Checkout)
 	f.readDates(in)
+	f.skipDefaults = f.readSkipDefaults(in.SkipDefaults)
 }
 
 // Describe is the inverse of Event.Build: it describes a valid spec with names. Use it to change an event that the

@@ -79,6 +79,8 @@ type reader struct {
 	dates      []DateSpec
 	picture    []byte
 	errs       []*FieldError
+	// skipDefaults becomes File.SkipDefaults.
+	skipDefaults []string
 	// fileFields maps the spec's field paths to paths in the file, so that errors point to the right line. The paths can
 	// differ: for example, one entry with "names: 101-116" becomes 16 sections.
 	fileFields map[string]string
@@ -90,6 +92,8 @@ type File struct {
 	Spec    eventspec.Spec
 	Dates   []DateSpec
 	Picture []byte // nil if there is no picture, or the file refers to it only by hash
+	// SkipDefaults names the parts that FillDefaults leaves empty.
+	SkipDefaults []string
 }
 
 // Load reads an event file, and the files beside it that it refers to: a picture, a description or a seating plan.
@@ -174,7 +178,7 @@ func readFile(folder fs.FS, name string, root *yaml.Node) (File, error) {
 	if len(f.errs) > 0 {
 		return File{}, invalidFile(f.errors())
 	}
-	return File{Spec: f.spec, Dates: f.dates, Picture: f.picture}, nil
+	return File{Spec: f.spec, Dates: f.dates, Picture: f.picture, SkipDefaults: f.skipDefaults}, nil
 }
 
 func invalidFile(err error) error {

@@ -183,6 +183,7 @@ type Postponement struct {
 	Doors       string `json:"doors,omitempty" help:"when the doors open; by default they move with the start"`
 	Ends        string `json:"ends,omitempty" help:"the end; by default it moves with the start"`
 	RefundUntil string `json:"refund_until,omitempty" help:"how long buyers can return tickets, or none; by default until a day before the start"`
+	Text        string `json:"text,omitempty" help:"your own words in the mail, as plain text of at most 4000 bytes"`
 	Confirm     bool   `json:"confirm,omitempty" cli:"yes" help:"confirm the change, which is needed if the event has orders"`
 }
 
@@ -218,7 +219,8 @@ payment provider's limits, also if this command or a frontend stops. It cannot b
 // Cancellation cannot be undone.
 type Cancellation struct {
 	EventAction
-	Confirm bool `json:"confirm,omitempty" cli:"yes" help:"confirm the change, which is needed if the event has orders"`
+	Text    string `json:"text,omitempty" help:"your own words in the mail, as plain text of at most 4000 bytes"`
+	Confirm bool   `json:"confirm,omitempty" cli:"yes" help:"confirm the change, which is needed if the event has orders"`
 }
 
 // GetProgress says how far the refunds and mails of a cancelled or changed event are.

@@ -28,6 +28,8 @@ type PaymentRules struct {
 	KeepFees    bool   `cbor:"7,keyasint,omitzero"`
 	TaxBps      uint16 `cbor:"8,keyasint,omitzero"` // the tickets' tax rate in basis points
 	TaxIncluded bool   `cbor:"9,keyasint,omitzero"` // prices and fees include the tax
+	// TaxFree marks a rate of 0 as the organizer's choice, if no other field shows that: see HasTaxRate.
+	TaxFree bool `cbor:"18,keyasint,omitzero"`
 	// The tax rates of fees and of extras, if they are not that of the tickets.
 	FeeTax   OwnRate `cbor:"16,keyasint,omitzero"`
 	ExtraTax OwnRate `cbor:"17,keyasint,omitzero"`

@@ -67,6 +67,11 @@ func (c *PaymentRules) TaxRates() TaxRates {
 	return TaxRates{TaxOnTickets: c.TaxBps, TaxOnExtras: c.ExtraTax.or(c.TaxBps), TaxOnFees: c.FeeTax.or(c.TaxBps)}
 }
 
+// HasTaxRate reports whether the organizer has stated a rate for tickets, which may be 0.
+func (c *PaymentRules) HasTaxRate() bool {
+	return c.TaxBps > 0 || c.TaxFree || c.TaxIncluded || c.FeeTax.Set || c.ExtraTax.Set
+}
+
 // Seller is the business that sells the tickets, as receipts name it.
 type Seller struct {
 	Name    string `cbor:"1,keyasint,omitzero"`

@@ -19,6 +19,10 @@ type Effect struct {
 	Tickets []TicketNumber `cbor:",omitzero"`
 	// Transfer is set if a mail goes to the friend of this transfer, and not to the buyer.
 	Transfer TransferID `cbor:",omitzero"`
+	// Subject and Text are the organizer's own words in a leased mail. That of a postponement or a cancellation may have
+	// a Text.
+	Subject string `cbor:",omitzero"`
+	Text    string `cbor:",omitzero"`
 
 	// The next fields describe the payment attempt. They help to find the payment at the provider if its id was lost.
 	Attempt       Attempt

@@ -236,21 +236,24 @@ const (
 	NotificationReturnWithdrawn NotificationReason = 18 // a returned ticket is valid again
 
 	NotificationDateChanged NotificationReason = 19 // tickets have moved to another date; the new order gets the mail
+	NotificationMessage     NotificationReason = 20 // the organizer writes to the holders of the event
 )
 
 var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancelled", "disputed",
 	"moved", "event_cancelled", "postponed", "offered", "venue_changed", "event_changed", "address_changed",
-	"transfer_offered", "ticket_received", "passed_on", "recalled", "returned", "return_withdrawn", "date_changed"}
+	"transfer_offered", "ticket_received", "passed_on", "recalled", "returned", "return_withdrawn", "date_changed",
+	"message"}
 
 func (t NotificationReason) String() string {
 	return enumName(notificationReasonNames, "notification_reason_", uint8(t))
 }
 
-// Affected says whom a postponement, a new venue or a cancellation of an event would concern now.
+// Affected says whom a message, a postponement, a new venue or a cancellation of an event would concern now.
 type Affected struct {
 	Orders  int64   // orders with a ticket that is not refunded
 	Mails   int64   // those of them that have a mail address
-	Example OrderID // one of these orders, with an address if any has one; zero if there are none
+	Holders int64   // the addresses of buyers and friends who hold a ticket; those of erased people do not count
+	Example OrderID // one of the orders, with an address if any has one; zero if there are none
 	// What a cancellation would refund through the payment provider, and what the organizer would have to return by
 	// hand. Both are in minor units of the event's currency.
 	RefundMinor, ByHandMinor int64

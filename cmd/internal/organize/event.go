@@ -49,6 +49,8 @@ func eventPublish(a *cli.App) *command {
 		for _, check := range checks.Checks {
 			if check.Problem != "" {
 				a.Progress("! %s: %s", check.Check, check.Problem)
+			} else if check.Check == eventcheck.TaxCheck && check.Advice != "" {
+				a.Progress("! %s: %s", check.Check, check.Advice)
 			}
 		}
 		if e.Name != in.Event && e.Event != in.Event { // the argument names a show

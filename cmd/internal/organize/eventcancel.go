@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
 
-// This file has the commands that mail all buyers: cancel, postpone and venue. Each shows what buyers would get, asks for
-// a confirmation, and then follows the progress of refunds and mails.
+// This file has the commands that mail all buyers: cancel, postpone, venue and mail. Each shows what buyers would get,
+// asks for a confirmation, and then follows the progress of refunds and mails.
 
 func init() {
 	screen(func(w io.Writer, news organizer.Announcement) { fmt.Fprint(w, describeAnnouncement(news)) })
@@ -60,6 +60,14 @@ func eventVenue(a *cli.App) *command {
 		}
 		a.Progress("Write the new venue into the event's file too.")
 		return nil
+	})
+}
+
+func eventMail(a *cli.App) *command {
+	c, in := fromRow(a, organizer.MailHolders)
+	return announced(c, organizer.PreviewHolderMail, in, func(_ *organizer.Event, news organizer.Announcement) error {
+		question := describeAnnouncement(news) + "\nSend this mail?"
+		return callConfirmed(c, organizer.MailHolders, in, &in.Confirm, question)
 	})
 }
 

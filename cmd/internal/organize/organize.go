@@ -24,6 +24,7 @@ var groups = map[string]string{
 	"code": `Create, import, list, revoke and export access codes
 Buyers need one in a phase of the sale whose audience is codes, and for the seats of an allocation that is not on sale.
 The cluster stores only hashes: a code is printed once, when it is created, and the lists show its hash.`,
+	"defaults":   "Show and change the seller, tax rates, fees and terms that new events get",
 	"event":      "Create, open and watch events",
 	"hold":       "Hold seats for a buyer, show and release holds",
 	"invitation": "Invite colleagues by mail",
@@ -54,6 +55,7 @@ var byHand = map[string]func(*cli.App) *command{
 	"event cancel":      eventCancel,
 	"event check":       eventCheck,
 	"event example":     eventExample,
+	"event mail":        eventMail,
 	"event plan":        eventPlan,
 	"event postpone":    eventPostpone,
 	"event progress":    eventProgress,

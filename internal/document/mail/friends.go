@@ -43,6 +43,7 @@ var friendTexts = map[holdfast.NotificationReason]friendText{
 		locale.Message("It costs you nothing. If you do not want it, ignore this email.")},
 	holdfast.NotificationTicketReceived: received,
 	holdfast.NotificationPaid:           received,
+	holdfast.NotificationMessage:        {}, // it has only the organizer's words
 	holdfast.NotificationPassedOn: {locale.Message("Your ticket for {title} was passed on"),
 		locale.Message("Your friend has accepted the ticket. Your code for it is no longer valid.")},
 	holdfast.NotificationRecalled: {notValid.subject,
@@ -78,8 +79,10 @@ func (r *Receipts) composeForFriend(ctx context.Context, n ordersummary.Notifica
 	transfer := data.Transfers[at]
 	t := data.Tickets[transfer.Ticket-1]
 	v := newMessageView(data, to.Name, tr)
-	v.Seats = []seatView{{Label: t.LabelIn(tr)}}
-	v.Paragraphs = []string{tr.Text(texts.paragraph)}
+	if n.Reason != holdfast.NotificationMessage { // its reader may hold several tickets
+		v.Seats = []seatView{{Label: t.LabelIn(tr)}}
+		v.Paragraphs = []string{tr.Text(texts.paragraph)}
+	}
 	v.Footnote = tr.Text("You receive this email because a ticket was passed on to this address.")
 	button := func(text, path string) { v.Buttons = []brand.Link{{Text: text, URL: r.cfg.PublicURL + path}} }
 	holds := t.Holder == n.Transfer

@@ -1,6 +1,7 @@
 package mail
 
 import (
+	"cmp"
 	html "html/template"
 	"net/url"
 	"slices"
@@ -38,6 +39,22 @@ type messageView struct {
 	NewTotal    string
 
 	FeeName, FeesIncluded string
+}
+
+// Words are what an organizer has written, as plain text. A mail with a subject of its own has nothing else to say; in
+// others the text follows the first paragraph.
+type Words struct{ Subject, Text string }
+
+// addWords adds the organizer's words to a mail that has its subject and its paragraphs.
+func (v *messageView) addWords(words Words) {
+	var own []string
+	for paragraph := range strings.SplitSeq(words.Text, "\n\n") {
+		if paragraph = strings.TrimSpace(paragraph); paragraph != "" {
+			own = append(own, paragraph)
+		}
+	}
+	v.Subject = cmp.Or(words.Subject, v.Subject)
+	v.Paragraphs = slices.Insert(v.Paragraphs, min(1, len(v.Paragraphs)), own...)
 }
 
 type lineItemView struct{ What, Amount string }
@@ -147,6 +164,7 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 		linkText:   locale.Message("View my tickets"),
 		paragraphs: []string{locale.Message("The ticket is yours again.")},
 	},
+	holdfast.NotificationMessage: {linkText: locale.Message("View my tickets")},
 	holdfast.NotificationOffered: {
 		subject:  locale.Message("Tickets for {title} are available for you"),
 		linkText: locale.Message("Buy these seats"),
@@ -166,16 +184,18 @@ func compose(
 		return Message{}, false, nil
 	}
 	v := newMessageView(data, name, tr)
-	v.Order = data.Code.String()
-	v.Total = tr.Money(data.Total)
 	v.Buttons = []brand.Link{{Text: tr.Text(texts.linkText), URL: data.link}}
 	v.Footnote = tr.Text(
 		"You receive this email because tickets were ordered with this address. Anyone with the link above can use the tickets, so please do not share it.")
 	for _, paragraph := range texts.paragraphs {
 		v.Paragraphs = append(v.Paragraphs, tr.Text(paragraph))
 	}
-	v.addDetails(data, reason)
-	v.addTicketsAndAmounts(data)
+	if reason != holdfast.NotificationMessage { // its reader may have several orders
+		v.Order = data.Code.String()
+		v.Total = tr.Money(data.Total)
+		v.addDetails(data, reason)
+		v.addTicketsAndAmounts(data)
+	}
 	message, err = finish(v, data, reason, texts.subject)
 	return message, true, err
 }
@@ -200,6 +220,7 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 	tr := v.Locale
 	site := v.Site
 	v.Subject = tr.Text(subject, "title", data.Title)
+	v.addWords(data.words)
 	v.When = eventinfo.When(data.Spec, tr)
 	v.Doors = eventinfo.TimeOfDay(data.Spec.Details.Doors, data.Spec, tr)
 	v.Where = eventinfo.Where(data.Spec)

@@ -9,9 +9,9 @@ import (
 
 // Preview returns the mail that an order's buyer would get for a reason, without their name and their tickets' codes.
 // link stands in for the order's link.
-func Preview(order ordersummary.Summary, reason holdfast.NotificationReason, link string, b *brand.Brand,
-	l *locale.Locale) (Message, error) {
-	data := &messageData{Summary: order.WithTexts(b.Spec(l, order.Spec)), brand: b, link: link}
+func Preview(order ordersummary.Summary, reason holdfast.NotificationReason, words Words, link string,
+	b *brand.Brand, l *locale.Locale) (Message, error) {
+	data := &messageData{Summary: order.WithTexts(b.Spec(l, order.Spec)), brand: b, link: link, words: words}
 	message, _, err := compose(data, reason, "", l)
 	return message, err
 }

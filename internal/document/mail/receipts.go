@@ -153,6 +153,7 @@ type messageData struct {
 	offerEnds time.Time
 	about     []holdfast.TicketNumber // see ordersummary.Notification
 	refunded  holdfast.Money
+	words     Words
 }
 
 // readMessageData reads the order or waitlist offer that a notification refers to. It returns nil if no mail should be
@@ -177,7 +178,8 @@ func (r *Receipts) readMessageData(ctx context.Context, notification ordersummar
 		return nil, err
 	}
 	return &messageData{Summary: data, link: r.cfg.OrderLink(data.Event, notification.Order, data.TicketVersion),
-		about: notification.Tickets, refunded: notification.Amount}, nil
+		about: notification.Tickets, refunded: notification.Amount,
+		words: Words{Subject: notification.Subject, Text: notification.Text}}, nil
 }
 
 // messageID returns an id that is stable across retries of a receipt, even after an upgrade.

@@ -224,13 +224,15 @@ type Notification struct {
 	Amount  holdfast.Money
 	// Transfer is set if the notification is a mail to the friend of that transfer.
 	Transfer holdfast.TransferID
+	// Subject and Text are the organizer's own words: see holdfast.Effect.
+	Subject, Text string
 }
 
 // NotificationFor returns the notification that an effect (a task in the shard's outbox) asks for. The effect must be
 // of kind EffectReceipt or EffectNotify.
 func NotificationFor(e holdfast.Effect) Notification {
 	n := Notification{Effect: e.ID, Event: e.Event, Order: e.Hold.Order(), Reason: e.Reason, Tickets: e.Tickets,
-		Transfer: e.Transfer}
+		Transfer: e.Transfer, Subject: e.Subject, Text: e.Text}
 	if e.Reason == holdfast.NotificationRefunded {
 		n.Amount = e.Amount
 	}

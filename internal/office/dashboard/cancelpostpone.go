@@ -71,12 +71,13 @@ func (d *Dashboard) postpone(req *request) error {
 		Doors:       req.PostFormValue("doors"),
 		Ends:        req.PostFormValue("ends"),
 		RefundUntil: req.PostFormValue("refund-until"),
+		Text:        req.PostFormValue("postpone-text"),
 	}
 	if req.PostFormValue("returns") == "" {
 		in.RefundUntil = organizer.NoReturns
 	}
 	page := announcePage{Path: "postpone", Question: "Postpone the event?", Button: "Postpone and inform buyers",
-		Form: req.fields("starts", "doors", "ends", "returns", "refund-until")}
+		Form: req.fields("starts", "doors", "ends", "returns", "refund-until", "postpone-text")}
 	return announce(req, page, in.IdempotencyKey != "", organizer.PreviewPostponement, organizer.PostponeEvent, in,
 		func() error { return req.redirectWithSuccess("/date?watch", "The event has its new date.") })
 }
@@ -100,13 +101,15 @@ func (d *Dashboard) cancel(req *request) error {
 	in := organizer.Cancellation{
 		EventAction: organizer.EventAction{Event: req.Event.Name, IdempotencyKey: req.formKey()},
 		Confirm:     true,
+		Text:        req.PostFormValue("cancel-text"),
 	}
+	page := announcePage{Path: "cancel", Question: "Cancel the event?", Button: "Cancel and refund all orders",
+		Form: req.fields("cancel-text")}
 	confirmed := req.PostForm.Has("confirm")
 	if confirmed && strings.TrimSpace(req.PostFormValue("confirm")) != req.Event.Name {
-		return req.redirectWithError("/date",
+		return req.redirectWithError("/date?"+string(page.Back()),
 			apierror.Invalid("confirm", "type %s; nothing was cancelled", req.Event.Name))
 	}
-	page := announcePage{Path: "cancel", Question: "Cancel the event?", Button: "Cancel and refund all orders"}
 	return announce(req, page, confirmed, organizer.PreviewCancellation, organizer.CancelEvent, in,
 		func() error { return req.redirectWithSuccess("/date", "The event is cancelled.") })
 }

@@ -104,6 +104,8 @@ func (d *Dashboard) routes() []route {
 
 		{"GET /organization", owners, ofOrganization(d.profilePage)},
 		{"POST /organization", owners, ofOrganization(d.profilePage)},
+		{"GET /organization/defaults", owners, ofOrganization(d.defaultsPage)},
+		{"POST /organization/defaults", owners, ofOrganization(d.defaultsPage)},
 		{"GET /organization/mail", owners, ofOrganization(d.sampleMail)},
 		{"GET /organization/translations", owners, ofOrganization(d.translationsPage)},
 		{"POST /organization/translations", owners, ofOrganization(d.translationsPage)},
@@ -130,6 +132,8 @@ func (d *Dashboard) routes() []route {
 		{"POST /events/{event}/edit/{step}", owners, d.editStep},
 		{"GET /events/{event}/edit/file", owners, d.editFile},
 		{"POST /events/{event}/edit/file", owners, d.editFile},
+		{"GET /events/{event}/edit/copy", owners, d.copyPage},
+		{"POST /events/{event}/edit/copy", owners, d.copyPage},
 		{"GET /events/{event}/edit/publish", owners, d.publishPage},
 		{"POST /events/{event}/edit/publish", owners, d.publish},
 		{"POST /events/{event}/edit/delete", owners, d.deleteDraft},
@@ -175,6 +179,8 @@ func (d *Dashboard) routes() []route {
 		{"POST /events/{event}/orders/{order}/refund", orderEditors, orderForm(refundOrder)},
 		{"POST /events/{event}/orders/{order}/refund/preview", orderEditors, d.previewRefund},
 		{"POST /events/{event}/orders/{order}/failed-refund", refundManagers, orderForm(resolveFailedRefund)},
+		{"GET /events/{event}/write", orderReaders, d.holderMailPage},
+		{"POST /events/{event}/write", owners, d.holderMailPage},
 		{"GET /events/{event}/date", orderReaders, d.datePage},
 		{"POST /events/{event}/date/postpone", owners, d.postpone},
 		{"POST /events/{event}/date/venue", owners, d.changeVenue},
@@ -215,6 +221,7 @@ var tabs = []tab{
 	{"Door", "/door", allStaff},
 	{"Reports", "/reports", allStaff},
 	{"All dates", "/dates", allStaff},
+	{"Mail to holders", "/write", orderReaders},
 	{"Postpone or cancel", "/date", owners},
 }
 

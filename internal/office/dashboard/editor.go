@@ -58,6 +58,7 @@ func (req *request) Steps() (links []stepLink) {
 		links,
 		stepLink{Path: "publish", Title: map[bool]string{true: "Publish", false: "Checks"}[req.IsDraft()]},
 		stepLink{Path: eventform.Website.Path, Title: eventform.Website.Title},
+		stepLink{Path: "copy", Title: "Repeat or copy"},
 		stepLink{Path: "file", Title: "Event file"},
 	)
 	for i, link := range links {
@@ -171,6 +172,7 @@ func (e *editor) submit(req *request) (saved bool) {
 		e.surprises = slices.Compact(
 			slices.Sorted(slices.Values(append(e.surprises, eventfile.Surprises(&file.Spec)...))))
 	}
+	file.SkipDefaults = eventfile.AllDefaults() // what was emptied in the form stays empty
 	e.Review, err = req.apply(file, e.version, e.Step == eventform.ReplaceHall)
 	if err != nil {
 		e.FailAt(req.objection(err))
@@ -318,7 +320,11 @@ func (req *request) paymentAccounts(organization string) ([]string, error) {
 
 // newEvent shows and handles the form that creates a draft.
 func (d *Dashboard) newEvent(req *request) error {
-	form := eventform.Draft()
+	defaults, err := organizer.GetDefaults.Call(req.Context(), req.caller(), organizer.None{})
+	if err != nil {
+		return err
+	}
+	form := eventform.Draft(cmp.Or(defaults.Currency, "eur"))
 	form.Taken = func(name string) bool {
 		taken, _ := pagedata.NameTaken.Call(req.Context(), req.caller(), pagedata.NameRequest{Name: name})
 		return taken // after an error, create asks again

@@ -16,6 +16,7 @@ import (
 // settingsTabs have paths relative to Path.
 var settingsTabs = []tab{
 	{Text: "Look and texts", Path: "/organization"},
+	{Text: "Defaults for events", Path: "/organization/defaults"},
 	{Text: "Translations", Path: "/organization/translations"},
 	{Text: "Colleagues", Path: "/organization/people"},
 	{Text: "API keys", Path: "/api-keys"},
@@ -74,7 +75,7 @@ type settingsForm struct {
 
 type settingsInput struct {
 	Name, Label, Hint, Example string
-	Control                    string // the type of an input element, or lines, select or ticks
+	Control                    string // the type of an input element, or lines, letter, select, tick or ticks
 	Options                    []settingsOption
 	Value, Error               string
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/page"
@@ -18,7 +19,8 @@ import (
 
 // checkSteps has the step that corrects the problem of a check.
 var checkSteps = map[string]*eventform.Step{"description": eventform.Details, "prices": eventform.Prices,
-	"payment account": eventform.Prices, "access codes": eventform.Codes, "times": eventform.Phases}
+	"payment account": eventform.Prices, "access codes": eventform.Codes, "times": eventform.Phases,
+	eventcheck.TaxCheck: eventform.Prices, "receipts": eventform.Prices}
 
 type check struct {
 	Check, Problem, Advice string
@@ -44,12 +46,16 @@ func (d *Dashboard) publishPage(req *request) error {
 	written := req.Event.Spec.WithoutRemoved()
 	page := struct {
 		Checks   []check
+		NoTax    string // the warning beside the button that publishes
 		Hall     *hallPreview
 		Timeline []milestone
 	}{Hall: previewHall(&written), Timeline: timeline(&written)}
 	for _, r := range checks.Checks {
 		if r.Skipped && r.Problem == "" {
 			continue // the operator's checks
+		}
+		if r.Check == eventcheck.TaxCheck {
+			page.NoTax = r.Advice
 		}
 		if r.Check == "description" && r.Problem != "" {
 			var labels []string

@@ -46,6 +46,7 @@ func Run(
 		checkFailedMails(ctx, c, e),
 		{Check: "times", Problem: cmp.Or(checkEnd(&e.Spec, now), checkLocalTimes(&e.Spec))},
 		checkCluster(ctx, c, e, endpoints),
+		{Check: TaxCheck, Advice: checkTax(&e.Spec)},
 		{Check: "receipts", Advice: checkSeller(&e.Spec)},
 		{Check: "printing", Advice: checkPrinting(&e.Spec)},
 		{Check: "wheelchair spaces", Advice: checkWheelchairSpaces(&e.Spec)},
@@ -71,6 +72,16 @@ func checkDescription(s *eventspec.Spec) string {
 		return "buyers need to know " + strings.Join(missing, ", ")
 	}
 	return ""
+}
+
+// TaxCheck names the check whose advice is shown wherever an event is published, because a sale cannot be taxed later.
+const TaxCheck = "tax"
+
+func checkTax(s *eventspec.Spec) string {
+	if slices.Max(s.NormalPrices()) == 0 || s.PaymentRules.HasTaxRate() {
+		return ""
+	}
+	return "the tickets have prices but no tax rate, so they are sold at 0 %: set the rate, or set it to 0 if that is right"
 }
 
 func checkSeller(s *eventspec.Spec) string {

@@ -130,7 +130,7 @@ func (k kind) parse(s string) any {
 	case k == minutes && err == nil:
 		return s + "m"
 	case k == price, k == percent:
-		return decimalComma.ReplaceAllString(s, "$1.$2")
+		return Decimal(s)
 	case k == dateTime:
 		return strings.Replace(s, "T", " ", 1)
 	case k == sites:
@@ -154,6 +154,9 @@ func (k kind) parse(s string) any {
 	}
 	return s
 }
+
+// Decimal returns an amount or a percentage that someone typed, with a point for a decimal comma.
+func Decimal(typed string) string { return decimalComma.ReplaceAllString(typed, "$1.$2") }
 
 func inMinutes(ms int64) string { return strconv.FormatInt(ms/60_000, 10) }
 

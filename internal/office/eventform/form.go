@@ -57,7 +57,7 @@ func New(step *Step, stored *eventspec.Spec, dates ...eventfile.DateSpec) (*Form
 }
 
 // Draft returns the form Create. The caller completes the event that it builds with its organization and its checkout.
-func Draft() *Form { return newForm(Create, object{"currency": "eur"}, nil) }
+func Draft(currency string) *Form { return newForm(Create, object{"currency": currency}, nil) }
 
 func newForm(step *Step, file object, spec *eventspec.Spec) *Form {
 	f := &Form{Step: step, spec: spec, stored: file, saved: map[string]string{}, typed: map[string]string{},

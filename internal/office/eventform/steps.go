@@ -181,7 +181,7 @@ var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edi
 		{key: "checkout.fees.percent", label: "Fee on the price", kind: percent},
 		{key: "checkout.fees.name", label: "What buyers read", example: "Fees"},
 		{key: "checkout.fees.keep", label: "Keep the fees when a buyer asks for a refund", kind: tick, width: 8},
-		{key: "checkout.tax.percent", label: "Tax rate", kind: percent, standIn: "0"},
+		{key: "checkout.tax.percent", label: "Tax rate", kind: percent, standIn: "0", hint: "Enter 0 if you charge no tax."},
 		{key: "checkout.tax.fees", label: "Other rate for fees", kind: percent},
 		{key: "checkout.tax.extras", label: "Other rate for extras", kind: percent},
 		{key: "checkout.tax.included", label: "Prices and fees include the tax", kind: tick, width: 8},

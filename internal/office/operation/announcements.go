@@ -1,15 +1,12 @@
 package operation
 
 import (
-	"cmp"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
-	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -23,13 +20,21 @@ func init() {
 		if err != nil {
 			return err
 		}
-		return c.send(to.command(c.Event, in.Confirm))
+		cmd := to.command(c.Event, in.Confirm)
+		if cmd.Text, err = ownWords(in.Text); err != nil {
+			return err
+		}
+		return c.send(cmd)
 	}, showEvent)
 	handleChange(organizer.ChangeVenue, func(c *Call, in *organizer.VenueChange) error {
 		return c.send(&command.ChangeVenue{Venue: newVenue(in), Confirm: in.Confirm})
 	}, showEvent)
 	handleChange(organizer.CancelEvent, func(c *Call, in *organizer.Cancellation) error {
-		return c.send(&command.CancelEvent{Confirm: in.Confirm})
+		text, err := ownWords(in.Text)
+		if err != nil {
+			return err
+		}
+		return c.send(&command.CancelEvent{Confirm: in.Confirm, Text: text})
 	}, showEvent)
 
 	handle(organizer.PreviewPostponement, func(c *Call, in *organizer.Postponement) (organizer.Announcement, error) {
@@ -38,7 +43,7 @@ func init() {
 			return organizer.Announcement{}, err
 		}
 		change := describeDate(to, c.Event.Spec.TimeZone.Name)
-		return c.announcement(holdfast.NotificationPostponed, change, func(s *eventspec.Spec, o *holdfast.Order) {
+		return c.announcement(holdfast.NotificationPostponed, change, in.Text, func(s *eventspec.Spec, o *holdfast.Order) {
 			d := &s.Details
 			if to.Starts.UnixMilli() != d.Starts.UnixMs {
 				s.Postponed.FromMs = d.Starts.UnixMs
@@ -54,12 +59,12 @@ func init() {
 	handle(organizer.PreviewVenueChange, func(c *Call, in *organizer.VenueChange) (organizer.Announcement, error) {
 		venue := newVenue(in)
 		change := "New venue: " + strings.Trim(venue.Name+", "+venue.Address, ", ") + "."
-		return c.announcement(holdfast.NotificationVenueChanged, change,
+		return c.announcement(holdfast.NotificationVenueChanged, change, "",
 			func(s *eventspec.Spec, _ *holdfast.Order) { s.Details.Venue = venue })
 	})
-	handle(organizer.PreviewCancellation, func(c *Call, _ *organizer.Cancellation) (organizer.Announcement, error) {
+	handle(organizer.PreviewCancellation, func(c *Call, in *organizer.Cancellation) (organizer.Announcement, error) {
 		const change = "The sale closes for good, and every order is refunded with its fees."
-		return c.announcement(holdfast.NotificationEventCancelled, change, func(s *eventspec.Spec, o *holdfast.Order) {
+		return c.announcement(holdfast.NotificationEventCancelled, change, in.Text, func(s *eventspec.Spec, o *holdfast.Order) {
 			s.Status = eventspec.StatusCancelled
 			o.Ledger.Owed = o.Ledger.Owed + o.RemainingMinor
 			for i, t := range o.Tickets {
@@ -76,9 +81,13 @@ func newVenue(in *organizer.VenueChange) eventspec.Venue {
 }
 
 // announcement asks the shard whom a change would concern, and writes the mail for one of them. pretend makes the change
-// in copies of the event and of that order.
-func (c *Call) announcement(reason holdfast.NotificationReason, change string,
-	pretend func(*eventspec.Spec, *holdfast.Order)) (out organizer.Announcement, err error) {
+// in copies of the event and of that order. typed are the organizer's own words.
+func (c *Call) announcement(reason holdfast.NotificationReason, change, typed string,
+	pretend func(*eventspec.Spec, *holdfast.Order)) (out organizer.Announcement, _ error) {
+	text, err := ownWords(typed)
+	if err != nil {
+		return out, err
+	}
 	affected, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Affected, query.None{})
 	out = organizer.Announcement{Change: change, Orders: affected.Orders, Mails: affected.Mails}
 	if reason == holdfast.NotificationEventCancelled {
@@ -94,13 +103,6 @@ func (c *Call) announcement(reason holdfast.NotificationReason, change string,
 	}
 	spec := c.Event.Spec
 	pretend(&spec, &o)
-	b, err := c.Brands.Of(c, spec.Organization)
-	if err != nil {
-		return out, err
-	}
-	message, err := mail.Preview(ordersummary.New(o, spec, c.Event.Layout), reason, c.PublicURL+"/o/…", b,
-		cmp.Or(c.Locale, locale.English))
-	out.Subject = message.Subject
-	out.Text = message.Text
+	err = c.previewMail(&out, o, spec, reason, mail.Words{Text: text})
 	return out, err
 }

@@ -25,13 +25,10 @@ import (
 func init() {
 	handle(organizer.PlanEvent, func(c *Call, in *organizer.EventFile) (organizer.Plan, error) {
 		p, err := c.plan(in)
-		switch {
-		case err != nil:
+		if err != nil {
 			return organizer.Plan{}, err
-		case len(p.file.Dates) > 0:
-			return newShowPlan(&p.file, p.steps, p.version)
 		}
-		return NewPlan(&p.steps[0].Plan)
+		return p.show()
 	})
 	handle(organizer.CreateEvent, createEvent)
 	handleChange(organizer.UpdateEvent, func(c *Call, in *organizer.EventUpdate) error {
@@ -79,9 +76,25 @@ func init() {
 
 // filePlan is what an event file would change.
 type filePlan struct {
-	file    eventfile.File
-	steps   []eventplan.Step
-	version uint32 // of the event or the show as it is now
+	file     eventfile.File
+	steps    []eventplan.Step
+	version  uint32   // of the event or the show as it is now
+	warnings []string // about the file as a whole
+}
+
+func (p *filePlan) show() (out organizer.Plan, err error) {
+	if len(p.file.Dates) > 0 {
+		out, err = newShowPlan(&p.file, p.steps, p.version)
+	} else {
+		out, err = NewPlan(&p.steps[0].Plan)
+	}
+	out.Warnings = append(out.Warnings, p.warnings...)
+	return out, err
+}
+
+// changesExisting reports whether the plan does more than create events.
+func (p *filePlan) changesExisting() bool {
+	return slices.ContainsFunc(p.steps, func(s eventplan.Step) bool { return !s.IsNew() && s.Changes() })
 }
 
 // check refuses a file before any of its steps is applied.
@@ -151,9 +164,16 @@ func (c *Call) plan(in *organizer.EventFile) (p filePlan, err error) {
 			text, _ = json.Marshal(spec) // cannot fail: it came from JSON
 		}
 	}
-	if p.file, err = eventfile.ParseIn(folder, "event", text); err != nil {
+	file, err := eventfile.ParseIn(folder, "event", text)
+	if err != nil {
 		return p, err
 	}
+	return c.planFile(file)
+}
+
+// planFile is plan for a file that has been read. It adds the organization's defaults.
+func (c *Call) planFile(file eventfile.File) (p filePlan, err error) {
+	p.file = file
 	spec := &p.file.Spec
 	spec.Organization = cmp.Or(spec.Organization, c.User.Organization)
 	switch {
@@ -163,6 +183,9 @@ func (c *Call) plan(in *organizer.EventFile) (p filePlan, err error) {
 		return p, apierror.Invalid("name", "it must stay %s; nothing was changed", c.Event.Spec.ShowName())
 	case c.Event != nil && len(p.file.Dates) == 0 && spec.Name != c.Event.Name:
 		return p, apierror.Invalid("name", "it must stay %s; nothing was changed", c.Event.Name)
+	}
+	if p.warnings, err = c.fillDefaults(&p.file); err != nil {
+		return p, err
 	}
 	p.steps, p.version, err = eventplan.Steps(c, c.Client, p.file)
 	for i := 0; err == nil && i < len(p.steps); i++ {
@@ -192,7 +215,7 @@ var errNameTaken = &holdfast.Refusal{Op: "event", Outcome: holdfast.EventConflic
 
 func createEvent(c *Call, in *organizer.EventFile) (organizer.Event, error) {
 	p, err := c.plan(in)
-	if err == nil && slices.ContainsFunc(p.steps, func(s eventplan.Step) bool { return !s.IsNew() && s.Changes() }) {
+	if err == nil && p.changesExisting() {
 		err = errNameTaken
 	}
 	if err == nil {

@@ -97,6 +97,7 @@ var mailTexts = map[holdfast.NotificationReason]string{
 	holdfast.NotificationCancelled:      "order cancelled",
 	holdfast.NotificationMoved:          "new seats",
 	holdfast.NotificationDateChanged:    "tickets for the other date",
+	holdfast.NotificationMessage:        "your mail to all holders",
 	holdfast.NotificationPostponed:      "new date",
 	holdfast.NotificationAddressChanged: "notice to the previous address",
 	holdfast.NotificationRecalled:       "ticket is back with the buyer",

@@ -103,6 +103,7 @@ func (s *shop) state() string {
 	add(organizer.GetEvent.Call(ctx, s.owner, gala))
 	add(organizer.GetQueue.Call(ctx, s.owner, gala))
 	add(organizer.GetProgress.Call(ctx, s.owner, gala))
+	add(organizer.ListHolderMails.Call(ctx, s.owner, gala))
 	add(organizer.ListCodes.Call(ctx, s.owner, organizer.EventListRequest{
 		EventRef: organizer.EventRef{Event: "gala"},
 	}))
@@ -273,6 +274,8 @@ func TestInterruptedChangesOfAnOrderHappenOnce(t *testing.T) {
 	s.interrupt(stepOf(organizer.MarkInvoicePaid, order))
 	s.interrupt(stepOf(organizer.CancelInvoice, sell("Stalls/B/1")))
 	s.interrupt(stepOf(organizer.MailOrder, order))
+	s.interrupt(stepOf(organizer.MailHolders, holderMail("gala", "Rain")),
+		stepOf(organizer.MailHolders, holderMail("gala", "Sun")))
 	address := func(mail string) step {
 		return stepOf(organizer.ChangeBuyer, organizer.BuyerChange{
 			OrderAction: organizer.OrderAction{Event: "gala", Order: order.Order},

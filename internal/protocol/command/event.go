@@ -38,8 +38,9 @@ type PostponeEvent struct {
 	Starts          eventspec.LocalTime `cbor:"3,keyasint,omitzero"`
 	Ends            eventspec.LocalTime `cbor:"4,keyasint,omitzero"`
 	// RefundUntilMs is the deadline for returns in Unix milliseconds; 0: buyers cannot return their orders.
-	RefundUntilMs int64 `cbor:"5,keyasint,omitzero"`
-	Confirm       bool  `cbor:"6,keyasint,omitzero"` // needed if the event has orders
+	RefundUntilMs int64  `cbor:"5,keyasint,omitzero"`
+	Confirm       bool   `cbor:"6,keyasint,omitzero"` // needed if the event has orders
+	Text          string `cbor:"7,keyasint,omitzero"` // the organizer's own words in the mail; may be empty
 }
 
 func (c *PostponeEvent) Validate() error {
@@ -47,12 +48,16 @@ func (c *PostponeEvent) Validate() error {
 		return malformed("starts", "the new start is required")
 	}
 	return cmp.Or(c.Doors.Validate("doors"), c.Starts.Validate("starts"), c.Ends.Validate("ends"),
-		inRange("refund-until", c.RefundUntilMs, 0, eventspec.InstantMsMax))
+		inRange("refund-until", c.RefundUntilMs, 0, eventspec.InstantMsMax),
+		validLines("text", c.Text, 0, holdfast.MessageTextBytesMax))
 }
 
 // AuditValues shows each time as it was written, or else in UTC.
 func (c *PostponeEvent) AuditValues() map[string]any {
 	values := map[string]any{}
+	if c.Text != "" {
+		values["text"] = c.Text
+	}
 	for name, t := range map[string]eventspec.LocalTime{"doors": c.Doors, "starts": c.Starts, "ends": c.Ends,
 		"refund_until": {UnixMs: c.RefundUntilMs}} {
 		if t.IsSet() {
@@ -77,7 +82,25 @@ func (c *ChangeVenue) Validate() error {
 // CancelEvent cancels an event for good, and refunds its orders.
 type CancelEvent struct {
 	Header  `cbor:"-"`
-	Confirm bool `cbor:"1,keyasint,omitzero" audit:"-"` // needed if the event has orders
+	Confirm bool   `cbor:"1,keyasint,omitzero" audit:"-"` // needed if the event has orders
+	Text    string `cbor:"2,keyasint,omitzero"`           // the organizer's own words in the mail; may be empty
+}
+
+func (c *CancelEvent) Validate() error {
+	return validLines("text", c.Text, 0, holdfast.MessageTextBytesMax)
+}
+
+// MailHolders mails the organizer's own words to each person who holds a ticket of the event.
+type MailHolders struct {
+	Header  `cbor:"-"`
+	Subject string `cbor:"1,keyasint,omitzero"`
+	Text    string `cbor:"2,keyasint,omitzero"` // plain text; an empty line begins a paragraph
+	Confirm bool   `cbor:"3,keyasint,omitzero" audit:"-"`
+}
+
+func (c *MailHolders) Validate() error {
+	return cmp.Or(validText("subject", c.Subject, 1, holdfast.MessageSubjectBytesMax),
+		validLines("text", c.Text, 1, holdfast.MessageTextBytesMax))
 }
 
 // DeleteEvent deletes an unused draft. AssignEvent then frees its name.

@@ -49,6 +49,7 @@ var table = [256]row{
 	120: define[PostponeEvent]("postpone_event", owners, audited|keyed),
 	121: define[ChangeVenue]("change_venue", owners, audited|keyed),
 	122: define[CancelEvent]("cancel_event", owners, audited),
+	118: define[MailHolders]("mail_holders", owners, audited|keyed),
 	123: define[DeleteEvent]("delete_event", owners, audited),
 	124: define[Allocate]("allocate", owners, long|audited|keyed),
 

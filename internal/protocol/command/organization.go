@@ -63,7 +63,16 @@ func (c *PutProfile) Validate() error {
 		validText("logo", p.Logo.Hash, 0, holdfast.NameBytesMax),
 		inRange("logo", p.Logo.Ink, organization.AnyInk, organization.LightInk),
 		inRange("logo", len(c.Logo), 0, organization.LogoBytesMax),
+		validDefaults(&p.Defaults),
 	)
+}
+
+func validDefaults(d *organization.Defaults) (err error) {
+	for _, text := range []string{d.SellerName, d.SellerAddress, d.SellerTaxID, d.TaxPercent, d.TaxPercentFees,
+		d.TaxPercentExtras, d.Currency, d.FeeName, d.FeePerSeat, d.FeePerOrder, d.FeePercent, d.Terms, d.TermsURL} {
+		err = cmp.Or(err, validText("defaults", text, 0, organization.DefaultBytesMax))
+	}
+	return err
 }
 
 // validLines is validText for a text that may have several lines.

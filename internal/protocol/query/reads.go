@@ -110,6 +110,7 @@ var (
 		FromView|Paged)
 	Progress     = define[None, holdfast.RefundProgress]("progress", trusted|office, FromView)
 	Affected     = define[None, holdfast.Affected]("affected", role.Operator|role.Owner, FromView)
+	Messages     = define[None, []holdfast.Message]("messages", role.Operator|office&^role.Viewer, FromView)
 	Effects      = define[EffectsRequest, EffectPage]("effects", trusted, OfShard|FromView)
 	LeaseEffects = define[LeaseRequest, Lease]("lease_effects", trusted, OfShard|NeverStale)
 	GrantPermits = define[GrantRequest, Grant]("grant_permits", trusted, OfDirectory|NeverStale)

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// Profile is how an organization appears to buyers. Every field may be empty.
+// Profile is how an organization appears to buyers, and what its new events get. Every field may be empty.
 type Profile struct {
 	Name   string `cbor:"1,keyasint,omitzero" audit:"display_name"`
 	Colour string `cbor:"2,keyasint,omitzero"` // #rrggbb
@@ -27,6 +27,30 @@ type Profile struct {
 	TermsURL   string `cbor:"10,keyasint,omitzero"`
 
 	Logo Logo `cbor:"11,keyasint,omitzero" audit:"-"`
+
+	Defaults Defaults `cbor:"12,keyasint,omitzero"`
+}
+
+// Defaults are what the organization's new events get. Each text is written as in an event file, and may be empty.
+type Defaults struct {
+	SellerName    string `cbor:"1,keyasint,omitzero"`
+	SellerAddress string `cbor:"2,keyasint,omitzero"`
+	SellerTaxID   string `cbor:"3,keyasint,omitzero"`
+
+	TaxPercent       string `cbor:"4,keyasint,omitzero"`
+	TaxPercentFees   string `cbor:"5,keyasint,omitzero"`
+	TaxPercentExtras string `cbor:"6,keyasint,omitzero"`
+	TaxIncluded      bool   `cbor:"7,keyasint,omitzero"`
+
+	Currency    string `cbor:"8,keyasint,omitzero"` // of the fees
+	FeeName     string `cbor:"9,keyasint,omitzero"`
+	FeePerSeat  string `cbor:"10,keyasint,omitzero"`
+	FeePerOrder string `cbor:"11,keyasint,omitzero"`
+	FeePercent  string `cbor:"12,keyasint,omitzero"`
+	KeepFees    bool   `cbor:"13,keyasint,omitzero"`
+
+	Terms    string `cbor:"14,keyasint,omitzero"` // the sentence that buyers must tick
+	TermsURL string `cbor:"15,keyasint,omitzero" audit:"terms_link"`
 }
 
 // Logo describes a picture, whose bytes are stored beside the profile. The zero value means no logo.
@@ -136,6 +160,7 @@ const (
 	NameBytesMax         = 100
 	TextBytesMax         = 1000
 	URLBytesMax          = 1000
+	DefaultBytesMax      = 255 // of each text of Defaults
 	LogoBytesMax         = 128 << 10
 	TranslationBytesMax  = 24 << 10 // of an original, and of its translation; an event's description must fit
 	TranslationsBytesMax = 512 << 10

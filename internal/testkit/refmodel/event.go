@@ -44,6 +44,7 @@ type modelEvent struct {
 	over          bool
 	saleAtEnd     holdfast.SaleState
 	postponements []modelPostponement
+	messages      []modelMessage
 	toTell        map[holdfast.NotificationReason]int // how many of the first orders are still to be notified
 	allocated     map[seatName]string                 // the seats that Allocate has put into an allocation
 	removedBlocks map[seatName]int                    // seats that were blocked when a description removed them

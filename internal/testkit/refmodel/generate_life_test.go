@@ -34,6 +34,11 @@ func (d *driver) changeVenue(t *dice, h command.Header, _ *modelEvent) command.C
 		Venue: eventspec.Venue{Name: one(t, "venue", "Hall", "Tent"), Address: one(t, "address", "", "Park 1")}}
 }
 
+func (d *driver) mailHolders(t *dice, h command.Header, _ *modelEvent) command.Command {
+	return &command.MailHolders{Header: h, Subject: "News", Text: one(t, "text", "Rain", "Snow", "Sun"),
+		Confirm: often(t, "confirm", 4, 5)}
+}
+
 // cancelEvent seldom succeeds, because it ends the event's sale for the rest of the run.
 func (d *driver) cancelEvent(t *dice, h command.Header, e *modelEvent) command.Command {
 	if len(e.orders) == 0 && e.spec.Status != eventspec.StatusDraft && often(t, "spare it", 9, 10) {

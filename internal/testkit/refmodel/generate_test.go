@@ -119,6 +119,7 @@ var generators = []generator{
 	{command.KindFor[command.PublishEvent](), "event", 1, (*driver).publishEvent},
 	{command.KindFor[command.PostponeEvent](), "event", 3, (*driver).postponeEvent},
 	{command.KindFor[command.ChangeVenue](), "event", 1, (*driver).changeVenue},
+	{command.KindFor[command.MailHolders](), "event", 2, (*driver).mailHolders},
 	{command.KindFor[command.CancelEvent](), "event", 1, (*driver).cancelEvent},
 	{command.KindFor[command.DeleteEvent](), "event", 1, (*driver).deleteEvent},
 	{command.KindFor[command.Allocate](), "event", 3, (*driver).allocate},

@@ -288,5 +288,6 @@ func (m *model) sweepOrders(e *modelEvent) {
 			m.notify(h, modelEffect{reason: reason})
 		}
 	}
+	m.sweepMessage(e)
 	clear(e.toTell)
 }

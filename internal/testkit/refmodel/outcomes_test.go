@@ -77,6 +77,7 @@ var possibleOutcomes = map[string]string{
 	"put_event":      ofEvent + "event_changed event_conflict events_full confirmation_required",
 	"publish_event":  ofEvent + "event_conflict event_invalid",
 	"postpone_event": ofEvent + "event_changed event_conflict event_invalid confirmation_required",
+	"mail_holders":   ofEvent + "event_conflict confirmation_required",
 	"change_venue":   ofEvent + "event_conflict confirmation_required",
 	"cancel_event":   ofEvent + "event_conflict confirmation_required",
 	"delete_event":   ofEvent + "event_conflict",

@@ -52,6 +52,7 @@ var ruleOf = byKind(
 	forLiveEvent((*model).publishEvent),
 	forLiveEvent((*model).postponeEvent),
 	forLiveEvent((*model).changeVenue),
+	forLiveEvent((*model).mailHolders),
 	forLiveEvent((*model).cancelEvent),
 	forEvent((*model).deleteEvent),
 	forLiveEvent((*model).allocate),

@@ -59,6 +59,24 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/AuditList"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/defaults:
+    get:
+      operationId: getDefaults
+      summary: "Read the seller, tax rates, fees and terms that new events get"
+      description: "It reads what the organization's new events get. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast defaults show."
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Defaults"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    patch:
+      operationId: updateDefaults
+      summary: "Change the seller, tax rates, fees or terms that new events get"
+      description: "It changes the fields that the request has. Events that exist stay as they are. It is safe to repeat. Roles: owner. Command: holdfast defaults set."
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/DefaultsUpdate"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Defaults"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/event-plans:
     post:
       operationId: planEvent
@@ -293,6 +311,18 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/CodeCount"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/copy:
+    post:
+      operationId: copyShow
+      summary: "Copy a show with its hall to new dates, as a draft"
+      description: "It creates a new show as a draft, and returns its dates. It has the hall, prices, texts and picture of the event, which may be over, but no orders, access codes or promotion codes. The name of a show stands for its last date. It is safe to repeat. Roles: owner. Command: holdfast event copy."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ShowCopy"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/DateList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/dates:
     get:
       operationId: listDates
@@ -416,6 +446,42 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ReleaseRequest"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/ReleasedHold"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/mails:
+    get:
+      operationId: listHolderMails
+      summary: "List the mails that were written to the holders of a date"
+      description: "It lists what was written to the holders of a date, oldest first. Roles: owner, box-office, support, auditor. Command: holdfast event mails."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/HolderMailList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: mailHolders
+      summary: "Mail your own words to everyone who holds a ticket of a date"
+      description: "It mails your own words to each person who holds a ticket of one date, once, and returns all such mails. That includes friends to whom a ticket was passed on, but nobody who was refunded or erased. A date takes 3 mails in 24 hours, and 20 in all. The same words as the last time are not sent again within 24 hours. Roles: owner. Command: holdfast event mail."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/HolderMail"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/HolderMailList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/mails/preview:
+    post:
+      operationId: previewHolderMail
+      summary: "Show a mail to the holders of a date, and how many would get it"
+      description: "It changes nothing, and does not say whether the mail would be accepted. Roles: owner. Command: holdfast event mail."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/HolderMail"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Announcement"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/open:
@@ -908,6 +974,18 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Queue"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/repeat:
+    post:
+      operationId: repeatDate
+      summary: "Repeat a date weekly, as further drafts of its show"
+      description: "It adds a draft to the event's show for each of the following weeks, and returns those that it has added. They start on the same weekday at the same local time, also after the clocks have changed. It leaves out dates that are in the past or that the show has, so it is safe to repeat. Roles: owner. Command: holdfast event repeat."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Repetition"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/DateList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/reports/{report}:
     get:
       operationId: getReport
@@ -1337,7 +1415,7 @@ components:
       properties:
         change: {type: string, description: 'one sentence of English, with all times'}
         orders: {type: integer, description: those that have tickets}
-        mails: {type: integer, description: the orders with an address; friends who hold tickets get a mail too}
+        mails: {type: integer, description: 'For a change: the orders with an address; friends who hold tickets get a mail too. For a mail to the holders: the people who get it.'}
         refund: {$ref: '#/components/schemas/Money', description: 'For a cancellation: what the payment provider would refund, and what you would have to return yourself.'}
         by_hand: {$ref: '#/components/schemas/Money'}
         subject: {type: string, description: 'The mail for one of the orders, in the shop''s language and without the buyer''s name. Empty if nobody gets one.'}
@@ -1345,7 +1423,7 @@ components:
       additionalProperties: false
       type: object
       required: [change, orders, mails]
-      description: Announcement is what buyers would get after a change of their event.
+      description: Announcement is what buyers would get after a change of their event, or from a mail to its holders.
     Answer:
       properties:
         question: {type: string}
@@ -1455,6 +1533,7 @@ components:
       description: BuyerChange has the values to replace.
     Cancellation:
       properties:
+        text: {type: string, description: 'your own words in the mail, as plain text of at most 4000 bytes'}
         confirm: {type: boolean, description: 'confirm the change, which is needed if the event has orders'}
       additionalProperties: false
       type: object
@@ -1607,6 +1686,47 @@ components:
       type: object
       required: [name, action]
       description: DatePlan is what the file of a show would do to one date.
+    Defaults:
+      properties:
+        seller_name: {type: string}
+        seller_address: {type: string}
+        seller_tax_id: {type: string}
+        tax_percent: {type: string, description: on tickets; 0 is a rate}
+        tax_percent_fees: {type: string}
+        tax_percent_extras: {type: string}
+        tax_included: {type: boolean}
+        currency: {type: string, description: of the fees; the dashboard offers it for new events}
+        fee_name: {type: string}
+        fee_per_seat: {type: string}
+        fee_per_order: {type: string}
+        fee_percent: {type: string}
+        keep_fees: {type: boolean}
+        terms: {type: string, description: the sentence that buyers must tick at the checkout}
+        terms_url: {type: string}
+      additionalProperties: false
+      type: object
+      required: [seller_name, seller_address, seller_tax_id, tax_percent, tax_percent_fees, tax_percent_extras, tax_included, currency, fee_name, fee_per_seat, fee_per_order, fee_percent, keep_fees, terms, terms_url]
+      description: Defaults are what a new event gets unless its file says otherwise.
+    DefaultsUpdate:
+      properties:
+        seller_name: {type: string, description: the legal name on receipts}
+        seller_address: {type: string, description: 'the seller''s postal address, in one line'}
+        seller_tax_id: {type: string, description: the seller's VAT number or tax number}
+        tax_percent: {type: string, description: 'the tax rate of tickets, such as 19, or 0 for no tax'}
+        tax_percent_fees: {type: string, description: 'the tax rate of fees, if it is another'}
+        tax_percent_extras: {type: string, description: 'the tax rate of extras, if it is another'}
+        tax_included: {type: boolean, description: prices and fees include the tax}
+        currency: {type: string, description: 'the currency of the fees, such as eur'}
+        fee_name: {type: string, description: 'what the fees are for, as buyers read it'}
+        fee_per_seat: {type: string, description: 'the fee for each seat that is not free, such as 1.50'}
+        fee_per_order: {type: string, description: the fee for each order}
+        fee_percent: {type: string, description: the fee as a percentage of the price}
+        keep_fees: {type: boolean, description: refunds at the buyer's request do not include the fees}
+        terms: {type: string, description: 'the sentence that buyers must tick, such as: I accept the terms'}
+        terms_url: {type: string, description: 'the address of the terms, which that sentence links to'}
+      additionalProperties: false
+      type: object
+      description: DefaultsUpdate has the fields to change.
     Delivery:
       properties:
         id: {type: string, description: the header webhook-id}
@@ -1988,6 +2108,22 @@ components:
       additionalProperties: false
       type: object
       description: HoldRequest asks for seats for a buyer.
+    HolderMail:
+      properties:
+        subject: {type: string, description: one line of at most 150 bytes}
+        text: {type: string, description: plain text of at most 4000 bytes; an empty line begins a paragraph}
+        confirm: {type: boolean, description: confirm that the mail is to be sent}
+      additionalProperties: false
+      type: object
+      required: [subject, text]
+      description: HolderMail is a mail in the organizer's own words.
+    HolderMailList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/SentMail'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [items]
+      description: 'HolderMailList has all mails to the holders of a date: at most 20.'
     Impact:
       properties:
         field: {type: string}
@@ -2340,6 +2476,7 @@ components:
         doors: {type: string, description: when the doors open; by default they move with the start}
         ends: {type: string, description: the end; by default it moves with the start}
         refund_until: {type: string, description: 'how long buyers can return tickets, or none; by default until a day before the start'}
+        text: {type: string, description: 'your own words in the mail, as plain text of at most 4000 bytes'}
         confirm: {type: boolean, description: 'confirm the change, which is needed if the event has orders'}
       additionalProperties: false
       type: object
@@ -2592,6 +2729,13 @@ components:
       type: object
       required: [hold, state]
       description: ReleasedHold is a hold that has ended.
+    Repetition:
+      properties:
+        weeks: {type: integer, description: for how many weeks after the date}
+        until: {type: string, description: 'the last day that may get a date, such as 2027-06-30'}
+      additionalProperties: false
+      type: object
+      description: Repetition has either a number of weeks or a last day.
     ReseatRequest:
       properties:
         from: {items: {type: string}, type: array, description: 'the old seats, each as SECTION/ROW/NUMBER, or the name of a standing section'}
@@ -2782,6 +2926,17 @@ components:
       type: object
       required: [by]
       description: SellRequest is a sale at the box office.
+    SentMail:
+      properties:
+        sent_at: {type: string, format: date-time}
+        subject: {type: string}
+        text: {type: string}
+        recipients: {type: integer}
+        sending: {type: boolean, description: the recipients are still being counted}
+      additionalProperties: false
+      type: object
+      required: [sent_at, subject, text, recipients]
+      description: SentMail is a mail to the holders of a date.
     Series:
       properties:
         from_ms: {type: integer}
@@ -2791,6 +2946,15 @@ components:
       type: object
       required: [from_ms, step_ms]
       description: Series is the number of seats sold in consecutive intervals.
+    ShowCopy:
+      properties:
+        name: {type: string, description: 'the name of the new show: lower-case letters, digits and dashes'}
+        title: {type: string, description: its title; by default that of the original}
+        starts: {items: {type: string}, type: array, description: 'the start of a date at the venue, such as 2028-03-10 19:30'}
+      additionalProperties: false
+      type: object
+      required: [name, starts]
+      description: ShowCopy says what differs in the copy.
     Takings:
       properties:
         day: {type: string}

@@ -256,3 +256,30 @@ func TestUsableTicketsComeFirstAndUsedOnesStay(t *testing.T) {
 		t.Error("the page offers to pass on or return a ticket that has entered and left")
 	}
 }
+
+func TestTheOrganizersWordsReachBuyersAndFriends(t *testing.T) {
+	w := newHandoverShop(t)
+	w.press(w.link, "2", url.Values{"action": {"offer"}, "mail": {"bob@example.org"}})
+	_, accept := w.mailTo("bob@example.org", "is offered to you")
+	bobs := newBrowser(t).form(w.s, accept, accept, url.Values{"name": {"Bob Baum"}}).want(303).header.Get("Location")
+	send := func(c command.Command) { must(t, conn.Of(w.s.g.client).Send(t.Context(), w.s.g.event, c)) }
+
+	const words = "Come by <b>tram</b> {title}.\n\nThank you!"
+	send(&command.MailHolders{Subject: "The <car> park {title}", Text: words, Confirm: true})
+	for address, want := range map[string]string{"ann@example.org": w.link, "bob@example.org": bobs} {
+		m, link := w.mailTo(address, "The <car> park {title}")
+		if link != want || !strings.Contains(m.Text, words) || strings.Contains(m.Text, "Total") || m.Tickets != nil {
+			t.Errorf("the mail to %s has a PDF, or reads:\n%s", address, m.Text)
+		}
+		if !strings.Contains(m.HTML, "&lt;b&gt;tram") || strings.Contains(m.HTML, "<car>") {
+			t.Errorf("the words are not escaped:\n%s", m.HTML)
+		}
+	}
+
+	send(&command.CancelEvent{Text: "Our singer is ill.", Confirm: true})
+	for _, address := range []string{"ann@example.org", "bob@example.org"} {
+		if m, _ := w.mailTo(address, "is cancelled"); !strings.Contains(m.Text, "Our singer is ill.") {
+			t.Errorf("the cancellation to %s:\n%s", address, m.Text)
+		}
+	}
+}

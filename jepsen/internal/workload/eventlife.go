@@ -202,6 +202,7 @@ func (l *life) postpone() {
 	l.verify()
 	l.send(holdfast.OK, &command.PostponeEvent{Starts: starts, RefundUntilMs: until, Confirm: true})
 	l.send(holdfast.OK, &command.ChangeVenue{Venue: venue, Confirm: true})
+	l.send(holdfast.OK, &command.MailHolders{Subject: "New hall", Text: "Take the tram.", Confirm: true})
 	l.spec.Details.Starts = starts
 	l.spec.Details.Venue = venue
 	l.verify()

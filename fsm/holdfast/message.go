@@ -1,0 +1,19 @@
+package holdfast
+
+import "time"
+
+// Limits of what an organizer writes to the holders of an event's tickets.
+const (
+	MessageSubjectBytesMax = 150
+	MessageTextBytesMax    = 4000
+	MessagesPerDayMax      = 3 // for one event, in any 24 hours
+	MessagesPerEventMax    = 20
+)
+
+// Message is a mail in the organizer's own words to the holders of an event's tickets.
+type Message struct {
+	Subject, Text string
+	SentAt        time.Time // by the shard's wall clock
+	Recipients    int       // the people for whom a mail has been put into the outbox so far
+	Sending       bool      // some holders are still to be found
+}

@@ -1,0 +1,167 @@
+package fsm
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file mails the organizer's own words to the holders of an event's tickets. An order sweep finds the holders, and
+// each address gets one mail, however many tickets and orders it has.
+
+const (
+	messageDayMs  = 86_400_000
+	mailHashBytes = len(holdfast.MailHash{})
+	// mailedBytesMax allows an address for each seat of the largest event.
+	mailedBytesMax = holdfast.UnitsPerEventMax * mailHashBytes
+	// wordsBytesMax limits the encoded messages of an event, and the words of its postponement and its cancellation.
+	wordsBytesMax = (holdfast.MessagesPerEventMax + 2) * (holdfast.MessageSubjectBytesMax + holdfast.MessageTextBytesMax + 32)
+)
+
+// A message is what the organizer wrote. Its number is its position in eventLife.Messages, from 1.
+type message struct {
+	_             struct{} `cbor:",toarray"`
+	Subject, Text string
+	AtMs          int64  // wall clock of the command
+	Recipients    uint32 // set when its sweep ends
+}
+
+// mailHoldersOfEvent stores a message, and starts its sweep. The same words as the last, within a day, are a repeated
+// request.
+func (m *Machine) mailHoldersOfEvent(e *event, c *command.MailHolders) holdfast.Outcome {
+	all := e.life.Messages
+	recent := slices.DeleteFunc(slices.Clone(all), func(x message) bool { return x.AtMs+messageDayMs <= m.state.wallMs })
+	switch last := len(recent) - 1; {
+	case last >= 0 && recent[last].Subject == c.Subject && recent[last].Text == c.Text:
+		return holdfast.OK
+	case e.spec.Status == eventspec.StatusCancelled:
+		return e.refuse(c, conflict("event", "the event is cancelled, so nobody holds a ticket"))
+	case len(e.orders) == 0:
+		return e.refuse(c, conflict("event", "the event has no orders, so nobody holds a ticket"))
+	case len(all) >= holdfast.MessagesPerEventMax:
+		return e.refuse(c, conflict("event", "its holders have had %d mails, which is the most for one date", len(all)))
+	case len(recent) >= holdfast.MessagesPerDayMax:
+		const hourMs = 3_600_000
+		hours := (recent[0].AtMs + messageDayMs - m.state.wallMs + hourMs - 1) / hourMs
+		return e.refuse(c, conflict("event", "its holders have had %d mails in a day: send the next in %d h",
+			len(recent), hours))
+	case e.messageSweep().running():
+		return e.refuse(c, conflict("event", "the previous mail is still being sent: try again when that is done"))
+	case !c.Confirm:
+		return e.refuse(c, newRefusal(holdfast.ConfirmationRequired, "text",
+			"this mails everyone who holds a ticket, so it needs a confirmation"))
+	}
+
+	e.life.Messages = append(slices.Clip(all), message{Subject: c.Subject, Text: c.Text, AtMs: m.state.wallMs})
+	m.startOrderSweep(e, holdfast.NotificationMessage, m.nextOrderSlot())
+	return holdfast.OK
+}
+
+func (e *event) messageSweep() orderSweep {
+	return e.orderSweeps[slices.Index(sweepReasons[:], holdfast.NotificationMessage)]
+}
+
+// holdersOf yields the address of each person who holds tickets of an order, with the transfer of a friend, or with nil
+// for the buyer. It leaves out people without an address and those who were erased. An address may come more than once.
+func (s *state) holdersOf(o *orderRecord) iter.Seq2[holdfast.MailHash, *transferRecord] {
+	return func(yield func(holdfast.MailHash, *transferRecord) bool) {
+		isKnown := func(address holdfast.MailHash, person uint32, id holdfast.HoldID) bool {
+			return address != holdfast.MailHash{} && s.persons.Has(person) && s.persons.At(person).Hold == id
+		}
+		details := s.detailsOf(o)
+		held := s.ownTickets(o) &^ details.ForResale
+		buyerHolds := held&^s.passedOn(&details) != 0
+		if buyerHolds && isKnown(details.MailHash, o.Person, s.holds.At(o.Hold).ID) && !yield(details.MailHash, nil) {
+			return
+		}
+		for _, x := range s.transfersOf(&details) {
+			friendHolds := x.State == holdfast.TransferAccepted && held.has(int(x.Index))
+			if friendHolds && isKnown(x.MailHash, x.Person, x.ID.Hold()) && !yield(x.MailHash, x) {
+				return
+			}
+		}
+	}
+}
+
+// mailMessage adds the event's latest message to the outbox, for those holders of an order who have not got it yet.
+func (m *Machine) mailMessage(e *event, order uint32) {
+	if e.mailed == nil {
+		e.mailed = map[holdfast.MailHash]bool{}
+		for address := range slices.Chunk(e.life.Mailed, mailHashBytes) {
+			e.mailed[holdfast.MailHash(address)] = true
+		}
+	}
+	for address, friend := range m.state.holdersOf(m.state.orders.At(order)) {
+		if e.mailed[address] || len(e.life.Mailed) >= mailedBytesMax {
+			continue
+		}
+		e.mailed[address] = true
+		e.life.Mailed = append(e.life.Mailed, address[:]...)
+		mail := effectRecord{Kind: holdfast.EffectReceipt, State: holdfast.EffectPending, Order: order, Event: e.index,
+			Reason: holdfast.NotificationMessage, Message: uint8(len(e.life.Messages))}
+		if friend != nil {
+			mail.Tickets = 1 << friend.Index
+			mail.Offer = friend.ID.Hold()
+		}
+		m.addEffect(mail)
+	}
+}
+
+// finishMessage replaces the addresses that have got the latest message by their number, once its sweep has ended.
+func (e *event) finishMessage() {
+	if e.messageSweep().running() {
+		return
+	}
+	if len(e.life.Mailed) > 0 {
+		e.life.Messages = slices.Clone(e.life.Messages)
+		e.life.Messages[len(e.life.Messages)-1].Recipients = uint32(len(e.life.Mailed) / mailHashBytes)
+	}
+	e.life.Mailed = nil
+	e.mailed = nil
+}
+
+// dueEffectView is effectView for a worker, which needs the organizer's words for a mail.
+func (s *state) dueEffectView(slot uint32) holdfast.Effect {
+	v := s.effectView(slot)
+	x := s.effects.At(slot)
+	life := &s.events[x.Event].life
+	switch {
+	case x.Kind != holdfast.EffectReceipt:
+	case x.Reason == holdfast.NotificationMessage:
+		v.Subject = life.Messages[x.Message-1].Subject
+		v.Text = life.Messages[x.Message-1].Text
+	case x.Reason == holdfast.NotificationPostponed:
+		v.Text = life.PostponementText
+	case x.Reason == holdfast.NotificationEventCancelled:
+		v.Text = life.CancellationText
+	}
+	return v
+}
+
+// hasItsMessage reports whether an effect names a message of its event if, and only if, it mails one.
+func (s *state) hasItsMessage(x *effectRecord) bool {
+	isMessage := x.Reason == holdfast.NotificationMessage
+	return isMessage == (x.Message > 0) && int(x.Message) <= len(s.events[x.Event].life.Messages)
+}
+
+func (l *eventLife) messagesWithinLimits() bool {
+	return len(l.Messages) <= holdfast.MessagesPerEventMax && len(l.Mailed)%mailHashBytes == 0 &&
+		(len(l.Mailed) == 0 || len(l.Messages) > 0)
+}
+
+// Messages returns what the organizer has written to the holders of an event, which must exist, oldest first.
+func (sv *StateView) Messages(id holdfast.EventID) (all []holdfast.Message) {
+	e := sv.event(id)
+	for _, x := range e.life.Messages {
+		all = append(all, holdfast.Message{Subject: x.Subject, Text: x.Text, SentAt: holdfast.WallTime(x.AtMs),
+			Recipients: int(x.Recipients)})
+	}
+	if e.messageSweep().running() {
+		all[len(all)-1].Sending = true
+		all[len(all)-1].Recipients = len(e.life.Mailed) / mailHashBytes
+	}
+	return all
+}

@@ -1,0 +1,124 @@
+package fsm
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+func news(text string) *command.MailHolders {
+	return &command.MailHolders{Subject: "News", Text: text, Confirm: true}
+}
+
+// orderBy returns a paid order of a buyer who has left an address.
+func (s *shard) orderBy(address byte, seats ...holdfast.SeatIndex) holdfast.OrderID {
+	s.Helper()
+	r := s.hold(1, seats...)
+	s.must(holdfast.OK, &command.PutPerson{Hold: r.Hold, Ciphertext: []byte{address}})
+	pay := begin(r, 1)
+	pay.MailHash = holdfast.MailHash{address}
+	s.must(holdfast.OK, pay)
+	return s.must(holdfast.OK, paidBy(r, 1, fmt.Sprint("pi_", seats[0]))).Hold.Order()
+}
+
+// words completes all effects, and counts the mails by the organizer's text in them.
+func (s *shard) words() string {
+	texts := map[string]int{}
+	s.m.DueEffects(1000, func(x holdfast.Effect) bool {
+		if x.Text != "" {
+			texts[x.Text]++
+		}
+		return true
+	})
+	s.finishEffects()
+	return fmt.Sprint(texts)
+}
+
+func (s *shard) messages() []holdfast.Message {
+	view := s.m.StateView()
+	defer view.Release()
+	return view.Messages(theEvent)
+}
+
+// addRow gives an event 600 more seats. Call it last.
+func addRow(spec *eventspec.Spec) {
+	spec.Sections = append(spec.Sections, eventspec.Section{Name: "Long", Tier: eventspec.TierOf(0),
+		Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 600}}})
+	spec.HoldRules.SeatsPerBuyer = 0
+}
+
+func TestAMessageReachesEachHolderOnce(t *testing.T) {
+	s := newHandovers(t, addRow)
+	first := holdfast.SeatIndex(s.m.event(theEvent).units.Len() - 600)
+	twice := s.orderBy(1, first, first+1, first+2)
+	s.orderBy(1, first+3)
+	giver := s.orderBy(2, first+4)
+	refunded := s.orderBy(3, first+5)
+	erased := s.orderBy(4, first+6, first+7)
+	returned := s.orderBy(5, first+8)
+	s.finishEffects()
+	s.passOn(7, twice, 2)
+	s.passOn(7, twice, 3)
+	s.passOn(8, giver, 1)
+	s.must(holdfast.OK, &command.ErasePerson{Hold: s.passOn(9, erased, 2).Hold()})
+	s.must(holdfast.OK, &command.ErasePerson{Hold: erased.Hold()})
+	s.must(holdfast.OK, s.offerTo(6, twice, 1))
+	s.must(holdfast.OK, &command.Refund{Order: refunded, Reason: holdfast.RefundBuyer})
+	s.must(holdfast.OK, &command.ReturnTicket{Order: returned, Ticket: 1, Version: s.ticketNow(returned, 1).Version})
+	s.finishEffects()
+
+	view := s.m.StateView()
+	equal(t, "the preview", view.Affected(theEvent).Holders, 3)
+	view.Release()
+	s.refused(holdfast.ConfirmationRequired, "text", &command.MailHolders{Subject: "News", Text: "Rain"})
+	s.must(holdfast.OK, news("Rain"))
+	s.must(holdfast.OK, news("Rain"))
+	equal(t, "mails", s.mailed(), "[message:0 message:7 message:8]")
+	equal(t, "recipients", s.messages()[0].Recipients, 3)
+}
+
+func TestAnAddressGetsOneMailFromASweepOfManyEntries(t *testing.T) {
+	s := newCheckout(t, dated, addRow)
+	first := holdfast.SeatIndex(s.m.event(theEvent).units.Len() - 600)
+	for i := range holdfast.SeatIndex(orderSweepChangesMax + 20) {
+		s.orderBy(byte(1+i%250), first+i)
+	}
+	s.finishEffects()
+	s.compareWithRestored()
+	s.must(holdfast.OK, news("Rain"))
+	equal(t, "the sweep goes on", s.messages()[0].Sending, true)
+	for s.messages()[0].Sending {
+		s.wait(1)
+	}
+	equal(t, "mails", s.words(), "map[Rain:250]")
+	equal(t, "addresses that are kept", len(s.m.event(theEvent).life.Mailed), 0)
+}
+
+func TestMessagesHaveLimitsAndKeepTheirWords(t *testing.T) {
+	s := newHandovers(t, func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerBuyer = 0 })
+	s.refused(holdfast.EventConflict, "event", news("Nobody"))
+	s.orderBy(1, 10)
+	postponement := postponeTo(30*day, 0)
+	postponement.Text = "Later"
+	s.must(holdfast.OK, postponement)
+	for _, text := range []string{"A", "B", "C"} {
+		s.must(holdfast.OK, news(text))
+		s.wait(1)
+	}
+	s.refused(holdfast.EventConflict, "event", news("D"))
+	equal(t, "mails", s.words(), "map[A:1 B:1 C:1 Later:1]")
+
+	for sent := 3; sent < holdfast.MessagesPerEventMax; sent++ {
+		s.at(s.m.state.wallMs + day)
+		s.must(holdfast.OK, news("Daily"))
+	}
+	s.at(s.m.state.wallMs + day)
+	s.refused(holdfast.EventConflict, "event", news("Too many"))
+	equal(t, "mails", s.words(), "map[Daily:17]")
+	s.must(holdfast.OK, &command.CancelEvent{Confirm: true, Text: "Sorry"})
+	s.wait(1)
+	equal(t, "mails", s.words(), "map[Sorry:1]")
+}

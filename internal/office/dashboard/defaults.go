@@ -1,0 +1,75 @@
+package dashboard
+
+// This file has the page of an organization's defaults for new events.
+
+import (
+	"net/http"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/office/eventform"
+)
+
+type defaultsPage struct {
+	settingsForm
+	// Before has each field as it was when the form was loaded. Only changed fields are saved.
+	Before map[string]string
+}
+
+func (d *Dashboard) defaultsPage(req *request) error {
+	stored, err := organizer.GetDefaults.Call(req.Context(), req.caller(), organizer.None{})
+	if err != nil {
+		return err
+	}
+	page := &defaultsPage{Before: map[string]string{}}
+	var update organizer.DefaultsUpdate
+	// add adds an input, and returns what was typed into it, or nil if that was not changed.
+	add := func(value string, in settingsInput) *string {
+		in.Value = value
+		page.Before[in.Name] = value
+		page.Inputs = append(page.Inputs, &in)
+		typed := req.PostFormValue(in.Name)
+		if typed == req.PostFormValue("before."+in.Name) {
+			return nil
+		}
+		in.Value = typed
+		if in.Control == "decimal" {
+			typed = eventform.Decimal(typed)
+		}
+		return &typed
+	}
+	text := func(value, name, label, example string) *string {
+		return add(value, settingsInput{Name: name, Label: label, Example: example})
+	}
+	number := func(value, name, label, hint string) *string {
+		return add(value, settingsInput{Name: name, Label: label, Hint: hint, Control: "decimal"})
+	}
+	tick := func(value bool, name, label string) *bool {
+		typed := add(map[bool]string{true: "yes"}[value], settingsInput{Name: name, Label: label, Control: "tick"})
+		if typed == nil {
+			return nil
+		}
+		return new(*typed != "")
+	}
+	update.SellerName = text(stored.SellerName, "seller_name", "Legal name", "")
+	update.SellerAddress = text(stored.SellerAddress, "seller_address", "Postal address", "")
+	update.SellerTaxID = text(stored.SellerTaxID, "seller_tax_id", "VAT or tax number", "")
+	update.TaxPercent = number(stored.TaxPercent, "tax_percent", "Tax rate in %", "Enter 0 if you charge no tax.")
+	update.TaxPercentFees = number(stored.TaxPercentFees, "tax_percent_fees", "Other rate for fees", "")
+	update.TaxPercentExtras = number(stored.TaxPercentExtras, "tax_percent_extras", "Other rate for extras", "")
+	update.TaxIncluded = tick(stored.TaxIncluded, "tax_included", "Prices and fees include the tax")
+	update.Currency = text(stored.Currency, "currency", "Currency", "Such as eur")
+	update.FeeName = text(stored.FeeName, "fee_name", "What buyers read", "Fees")
+	update.FeePerSeat = number(stored.FeePerSeat, "fee_per_seat", "Fee per ticket", "")
+	update.FeePerOrder = number(stored.FeePerOrder, "fee_per_order", "Fee per order", "")
+	update.FeePercent = number(stored.FeePercent, "fee_percent", "Fee on the price in %", "")
+	update.KeepFees = tick(stored.KeepFees, "keep_fees", "Keep the fees when a buyer asks for a refund")
+	update.Terms = text(stored.Terms, "terms", "What buyers must tick", "Such as: I accept the terms")
+	update.TermsURL = text(stored.TermsURL, "terms_url", "Link to the terms", "https://")
+	if req.Method == http.MethodPost {
+		if err = call(req, organizer.UpdateDefaults, update); err == nil {
+			return req.saved("Saved. New events get these defaults; those that exist stay as they are.")
+		}
+		page.explain(req, err)
+	}
+	return req.renderStatus(page.status(), "defaults", page)
+}

@@ -1,0 +1,134 @@
+package operation
+
+import (
+	"bytes"
+	"fmt"
+	"image"
+	"image/png"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+func (s *shop) equal(what string, got any, want string) {
+	s.Helper()
+	if fmt.Sprint(got) != want {
+		s.Errorf("%s: %v, want %s", what, got, want)
+	}
+}
+
+// times returns the times of an event that are set, as they are written.
+func (s *shop) times(name string) (all []string) {
+	spec := s.spec(name)
+	for _, t := range spec.TimeFields() {
+		if *t.UnixMs != 0 {
+			all = append(all, *t.Local)
+		}
+	}
+	return all
+}
+
+func namesOf(list organizer.DateList) (names []string) {
+	for _, e := range list.Items {
+		names = append(names, e.Name+" "+e.Status)
+	}
+	return names
+}
+
+func TestACopyOfAnOffloadedEventHasItsHallAndNothingOfItsSale(t *testing.T) {
+	s := newShop(t)
+	gala := organizer.EventRef{Event: "gala"}
+	action := organizer.EventAction{Event: "gala"}
+	do(s, organizer.CreateEvent, fileOf("gala", "invoices: true", "promos: [{code: EARLY, percent: 10}]"))
+	var picture, copied bytes.Buffer
+	s.must(png.Encode(&picture, image.NewGray(image.Rect(0, 0, 4, 3))))
+	do(s, organizer.PutPicture, organizer.PictureRequest{EventAction: action, Data: picture.Bytes()})
+	do(s, organizer.PutCodes, organizer.CodesRequest{EventRef: gala, Codes: []string{"press-01"}, Allocation: "press"})
+	do(s, organizer.OpenSale, action)
+	do(s, organizer.Sell, organizer.SellRequest{EventAction: action, Selection: organizer.Selection{Best: 2}, By: "cash"})
+	do(s, organizer.CancelEvent, organizer.Cancellation{EventAction: action, Confirm: true})
+	order := do(s, organizer.ListOrders, organizer.OrderListRequest{EventRef: gala}).Items[0]
+	do(s, organizer.Refund, organizer.RefundRequest{OrderAction: organizer.OrderAction{Event: "gala", Order: order.Code},
+		Owed: true, ManualReference: "till"})
+	s.must(admin.Of(s.client).OffloadEvent(t.Context(), client.Named("gala")))
+	do(s, organizer.UpdateDefaults, theatreDefaults)
+
+	request := organizer.ShowCopy{EventRef: gala, Name: "revival", Starts: []string{"2092-05-02 20:00"}}
+	s.refuses(s.frontend("rival"), stepOf(organizer.CopyShow, request), holdfast.NotFound, "no such event")
+	s.refuses(s.colleague(holdfast.RoleBoxOffice), stepOf(organizer.CopyShow, request), holdfast.Denied, "role")
+	e := do(s, organizer.CopyShow, request).Items[0]
+	s.equal("the copy", []any{e.Name, e.Show, e.Title, e.Status, e.Orders, e.Total.Free}, "[revival revival Gala draft 0 36]")
+	s.equal("the repeat", do(s, organizer.CopyShow, request).Items[0].Event, e.Event)
+	revival := organizer.EventRef{Event: "revival"}
+	codes := do(s, organizer.ListCodes, organizer.EventListRequest{EventRef: revival})
+	s.equal("codes and promotions", []int{len(codes.Items), len(s.spec("revival").PaymentRules.Promos)}, "[0 0]")
+	s.mustHave("revival", inherited{"Acme Ltd", 700, 0, 1})
+	s.must(do(s, organizer.GetPicture, revival).Write(&copied))
+	s.equal("the same picture", bytes.Equal(copied.Bytes(), picture.Bytes()), "true")
+
+	s.must(s.send(s.frontend("rival"), stepOf(organizer.CreateEvent, fileOf("theirs"))))
+	for _, name := range []string{"gala", "theirs"} {
+		request.Name = name
+		s.refuses(s.owner, stepOf(organizer.CopyShow, request), holdfast.EventConflict, "choose another name")
+	}
+	request.Starts = []string{"2001-01-01 20:00"}
+	s.refuses(s.owner, stepOf(organizer.CopyShow, request), holdfast.Invalid, "in the past")
+}
+
+func TestTheSaleOfACopyMovesWithItsFirstDate(t *testing.T) {
+	s := newShop(t)
+	do(s, organizer.CreateEvent, fileOf("gala", "starts: 2091-05-02 21:00", `dates:
+- {name: may, starts: 2091-05-02 21:00}
+- {name: june, doors: 2091-06-02 19:00, starts: 2091-06-02 20:00, ends: 2091-06-03 00:30}
+phases: [{name: Presale, opens: 2091-03-01 10:00, closes: 2091-05-02 20:00}]`))
+	request := organizer.ShowCopy{EventRef: organizer.EventRef{Event: "gala"}, Name: "autumn", Title: "Autumn Gala",
+		Starts: []string{"2091-11-09 15:00", "2091-11-02 15:00"}}
+	s.equal("the dates", namesOf(do(s, organizer.CopyShow, request)),
+		"[autumn-2091-11-02-1500 draft autumn-2091-11-09-1500 draft]")
+	s.equal("the times", s.times("autumn-2091-11-09-1500"),
+		"[2091-11-09 14:00 2091-11-09 15:00 2091-11-09 19:30 2091-09-01 10:00 2091-11-02 14:00]")
+	s.equal("the original", s.times("may"), "[2091-05-02 21:00 2091-03-01 10:00 2091-05-02 20:00]")
+	s.mustNotChange(s.exported("autumn"))
+
+	request.Name = "gala" // no event has the name of the show
+	request.Starts = request.Starts[:1]
+	s.refuses(s.owner, stepOf(organizer.CopyShow, request), holdfast.EventConflict, "choose another name")
+}
+
+func TestAWeeklyDateKeepsItsLocalTimeWhenTheClocksChange(t *testing.T) {
+	s := newShop(t)
+	gala := organizer.EventRef{Event: "gala"}
+	do(s, organizer.CreateEvent, fileOf("gala", "starts: 2091-05-02 21:00", "doors: 2091-03-16 19:00\nstarts: 2091-03-16 19:30"))
+	do(s, organizer.PutCodes, organizer.CodesRequest{EventRef: gala, Codes: []string{"press-01"}, Allocation: "press"})
+	do(s, organizer.OpenSale, organizer.EventAction{Event: "gala"})
+	added := do(s, organizer.RepeatDate, organizer.Repetition{EventRef: gala, Weeks: 2})
+	s.equal("two weeks", namesOf(added), "[gala-2091-03-23-1930 draft gala-2091-03-30-1930 draft]")
+	s.equal("the week of the change", added.Items[1].StartsAt.Sub(*added.Items[0].StartsAt), "167h0m0s")
+	s.equal("its times", s.times("gala-2091-03-30-1930"), "[2091-03-30 19:00 2091-03-30 19:30]")
+	last := organizer.EventRef{Event: "gala-2091-03-30-1930"}
+	s.equal("the show's codes", len(do(s, organizer.ListCodes, organizer.EventListRequest{EventRef: last}).Items), "1")
+
+	until := organizer.Repetition{EventRef: gala, Until: "2091-04-06"}
+	s.equal("until a day", namesOf(do(s, organizer.RepeatDate, until)), "[gala-2091-04-06-1930 draft]")
+	s.equal("the repeat", namesOf(do(s, organizer.RepeatDate, until)), "[]")
+	file := s.exported("gala")
+	s.equal("dates in the show's file", strings.Count(file.File, "starts:"), "4")
+	s.mustNotChange(file)
+
+	s.refuses(s.frontend("rival"), stepOf(organizer.RepeatDate, until), holdfast.NotFound, "no such event")
+	s.refuses(s.colleague(holdfast.RoleBoxOffice), stepOf(organizer.RepeatDate, until), holdfast.Denied, "role")
+	for text, wrong := range map[string]organizer.Repetition{
+		"either":      {EventRef: gala},
+		"not a day":   {EventRef: gala, Until: "June"},
+		"weeks after": {EventRef: gala, Until: "2091-03-22"},
+		"at most":     {EventRef: last, Weeks: eventspec.DatesMax - 1},
+	} {
+		s.refuses(s.owner, stepOf(organizer.RepeatDate, wrong), holdfast.Invalid, text)
+	}
+	s.equal("the dates after the refusals", len(do(s, organizer.ListDates, gala).Items), "4")
+}

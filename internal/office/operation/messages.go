@@ -1,0 +1,96 @@
+package operation
+
+// This file has the mails in the organizer's own words to the holders of a date.
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+)
+
+func init() {
+	handleChange(organizer.MailHolders, func(c *Call, in *organizer.HolderMail) error {
+		words, err := wordsOfMail(in)
+		if err != nil {
+			return err
+		}
+		return c.send(&command.MailHolders{Subject: words.Subject, Text: words.Text, Confirm: in.Confirm})
+	}, listMessages)
+	handle(organizer.PreviewHolderMail, previewHolderMail)
+	handle(organizer.ListHolderMails, listMessages[organizer.EventRef])
+}
+
+// wordsOfMail returns the subject and the text of a request as they are sent.
+func wordsOfMail(in *organizer.HolderMail) (words mail.Words, _ error) {
+	var m mistakes
+	words.Subject = m.text("subject", strings.Join(strings.Fields(in.Subject), " "), holdfast.MessageSubjectBytesMax)
+	words.Text = m.text("text", in.Text, holdfast.MessageTextBytesMax)
+	if words.Subject == "" {
+		m.add("subject", "fill this in")
+	}
+	if words.Text == "" {
+		m.add("text", "fill this in")
+	}
+	return words, m.err()
+}
+
+// ownWords returns the text that goes with a postponement or a cancellation, as it is sent. It may be empty.
+func ownWords(typed string) (string, error) {
+	var m mistakes
+	text := m.text("text", typed, holdfast.MessageTextBytesMax)
+	return text, m.err()
+}
+
+func previewHolderMail(c *Call, in *organizer.HolderMail) (out organizer.Announcement, _ error) {
+	words, err := wordsOfMail(in)
+	if err != nil {
+		return out, err
+	}
+	affected, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Affected, query.None{})
+	if err != nil {
+		return out, err
+	}
+	out.Change = "Each person who holds a ticket gets this mail once."
+	out.Orders = affected.Orders
+	out.Mails = affected.Holders
+	err = c.previewMail(&out, holdfast.Order{}, c.Event.Spec, holdfast.NotificationMessage, words)
+	return out, err
+}
+
+// previewMail sets the mail of an announcement to that for the buyer of an order.
+func (c *Call) previewMail(out *organizer.Announcement, o holdfast.Order, spec eventspec.Spec,
+	reason holdfast.NotificationReason, words mail.Words) error {
+	b, err := c.Brands.Of(c, spec.Organization)
+	if err != nil {
+		return err
+	}
+	message, err := mail.Preview(ordersummary.New(o, spec, c.Event.Layout), reason, words, c.PublicURL+"/o/…", b,
+		cmp.Or(c.Locale, locale.English))
+	out.Subject = message.Subject
+	out.Text = message.Text
+	return err
+}
+
+func listMessages[In any](c *Call, _ *In) (organizer.HolderMailList, error) {
+	all, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Messages, query.None{})
+	list := organizer.HolderMailList{Items: []organizer.SentMail{}}
+	for _, m := range all {
+		list.Items = append(list.Items, organizer.SentMail{
+			SentAt:     m.SentAt.UTC(),
+			Subject:    m.Subject,
+			Text:       m.Text,
+			Recipients: m.Recipients,
+			Sending:    m.Sending,
+		})
+	}
+	return list, err
+}

@@ -1,0 +1,75 @@
+package operation
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+func holderMail(event, text string) organizer.HolderMail {
+	return organizer.HolderMail{EventAction: organizer.EventAction{Event: event}, Subject: "News", Text: text, Confirm: true}
+}
+
+func TestAMailGoesToTheHoldersOfOneDate(t *testing.T) {
+	s := newShop(t)
+	do(s, organizer.CreateEvent, fileOf("gala", "starts: 2091-05-02 21:00",
+		"dates: [{name: may, starts: 2091-05-02 21:00}, {name: june, starts: 2091-06-02 21:00}]"))
+	for date, buyers := range map[string][]string{"may": {"ada", "ben", "ADA"}, "june": {"cem"}} {
+		action := organizer.EventAction{Event: date}
+		do(s, organizer.OpenSale, action)
+		for _, buyer := range buyers {
+			do(s, organizer.Sell, organizer.SellRequest{EventAction: action, Selection: organizer.Selection{Best: 2},
+				By: "cash", Name: buyer, Mail: buyer + "@example.org"})
+		}
+	}
+	mail := holderMail("may", "Come by tram.\r\n\r\nThe car park is closed.")
+	preview := do(s, organizer.PreviewHolderMail, mail)
+	s.equal("the preview", []any{preview.Subject, preview.Orders, preview.Mails}, "[News 3 2]")
+	if !strings.Contains(preview.Text, "Hello,\n\nCome by tram.\n\nThe car park is closed.\n\nView my tickets") {
+		t.Errorf("the preview:\n%s", preview.Text)
+	}
+	s.refuses(s.frontend("rival"), stepOf(organizer.MailHolders, mail), holdfast.NotFound, "no such event")
+	s.refuses(s.colleague(holdfast.RoleBoxOffice), stepOf(organizer.MailHolders, mail), holdfast.Denied, "role")
+	s.refuses(s.owner, stepOf(organizer.MailHolders, holderMail("may", " ")), holdfast.Invalid, "text: fill this in")
+	s.refuses(s.owner, stepOf(organizer.MailHolders, holderMail("may", strings.Repeat("x", 4001))), holdfast.Invalid,
+		"shorten it by 1")
+
+	may := organizer.EventRef{Event: "may"}
+	before := do(s, organizer.GetProgress, may).MailsPending
+	do(s, organizer.MailHolders, mail)
+	sent := do(s, organizer.MailHolders, mail).Items
+	s.equal("mails, recipients and new effects", []any{len(sent), sent[0].Recipients,
+		do(s, organizer.GetProgress, may).MailsPending - before}, "[1 2 2]")
+	s.equal("the other date", len(do(s, organizer.ListHolderMails, organizer.EventRef{Event: "june"}).Items), "0")
+	audit := do(s, organizer.ListEventAudit, organizer.EventListRequest{EventRef: may, Limit: 200})
+	if text := fmt.Sprint(audit.Items); !strings.Contains(text, "mail_holders") || !strings.Contains(text, "by tram") {
+		t.Errorf("the audit log: %s", text)
+	}
+
+	cancellation := organizer.Cancellation{EventAction: mail.EventAction, Text: "Our singer is ill.", Confirm: true}
+	if text := do(s, organizer.PreviewCancellation, cancellation).Text; !strings.Contains(text, "Our singer is ill.") {
+		t.Errorf("the preview of the cancellation:\n%s", text)
+	}
+	do(s, organizer.CancelEvent, cancellation)
+	s.refuses(s.owner, stepOf(organizer.MailHolders, holderMail("may", "Sorry.")), holdfast.EventConflict, "cancelled")
+}
+
+func TestAnOffloadedDateKeepsItsMailsAndTakesMore(t *testing.T) {
+	s := newShop(t)
+	action := organizer.EventAction{Event: "gala"}
+	undated, err := eventfile.Parse("gala", []byte(fileOf("gala", "starts: 2091-05-02 21:00", "organization: acme").File))
+	s.must(err)
+	s.cluster.LoadEvent(undated.Spec) // it is over once its sale is closed
+	do(s, organizer.Sell, organizer.SellRequest{EventAction: action, Selection: organizer.Selection{Best: 1}, By: "cash"})
+	do(s, organizer.MailHolders, holderMail("gala", "Welcome."))
+	do(s, organizer.CloseSale, action)
+	s.must(admin.Of(s.client).OffloadEvent(t.Context(), client.Named("gala")))
+	s.equal("while offloaded", do(s, organizer.ListHolderMails, organizer.EventRef{Event: "gala"}).Items[0].Text, "Welcome.")
+	s.equal("afterwards", len(do(s, organizer.MailHolders, holderMail("gala", "We found a coat.")).Items), "2")
+}

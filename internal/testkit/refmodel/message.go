@@ -1,0 +1,51 @@
+package refmodel
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file has the organizer's mails to the holders of an event: see docs/reference/rules.md.
+
+type modelMessage struct {
+	subject, text string
+	atMs          int64
+}
+
+func (m *model) mailHolders(e *modelEvent, c *command.MailHolders) holdfast.Outcome {
+	today := filter(e.messages, func(x modelMessage) bool { return m.wallMs-x.atMs < dayMs })
+	switch {
+	case len(today) > 0 && today[len(today)-1].subject == c.Subject && today[len(today)-1].text == c.Text:
+		return holdfast.OK
+	case e.isCancelled(), len(e.orders) == 0, len(e.messages) == 20, len(today) == 3,
+		e.toTell[holdfast.NotificationMessage] > 0:
+		return holdfast.EventConflict
+	case !c.Confirm:
+		return holdfast.ConfirmationRequired
+	}
+	e.messages = append(e.messages, modelMessage{c.Subject, c.Text, m.wallMs})
+	e.tellBuyers(holdfast.NotificationMessage)
+	return holdfast.OK
+}
+
+// sweepMessage mails each address that holds a ticket, once.
+func (m *model) sweepMessage(e *modelEvent) {
+	const reason = holdfast.NotificationMessage
+	mailed := map[holdfast.MailHash]bool{{}: true}
+	for _, h := range e.orders[:e.toTell[reason]] {
+		holds := map[holdfast.TransferID]bool{} // the buyer has the id zero
+		for _, t := range h.order.ownTickets() {
+			holds[t.Holder] = holds[t.Holder] || !h.awaitsResale(t)
+		}
+		if holds[holdfast.TransferID{}] && e.persons[h.id] != nil && !mailed[h.order.mail] {
+			mailed[h.order.mail] = true
+			m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, order: h, reason: reason})
+		}
+		for _, x := range h.order.transfers {
+			if holds[x.ID] && e.persons[x.ID.Hold()] != nil && !mailed[x.MailHash] {
+				mailed[x.MailHash] = true
+				m.tellFriend(h, x, reason)
+			}
+		}
+	}
+}
