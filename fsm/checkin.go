@@ -22,6 +22,7 @@ type scanRecord struct {
 	AtMs      int64
 	Ticket    holdfast.TicketRef
 	Previous  uint32 // slot of the ticket's scan that arrived before this one; derived
+	Author    uint16 // see event.cashierNumber
 	Verdict   holdfast.Verdict
 	Known     bool // the event had the ticket, so the scan is in that ticket's list
 	Out       bool
@@ -145,6 +146,7 @@ func (m *Machine) scan(c *command.Scan) holdfast.Outcome {
 		return holdfast.ScansFull
 	}
 
+	x.Author = e.cashierNumber(m.author)
 	m.linkScan(e, e.scans.Add(x), ticket)
 	return holdfast.OK
 }
@@ -264,7 +266,7 @@ func (m *Machine) addScanToResult(event holdfast.EventID, id holdfast.ScanID, ou
 func (e *event) scanView(slot uint32, t *ticketRecord) (v holdfast.Scan, surplus bool) {
 	x := e.scans.At(slot)
 	v = holdfast.Scan{ID: x.ID, Ticket: x.Ticket, Door: x.door(), Out: x.Out, At: holdfast.WallTime(x.AtMs),
-		Verdict: x.Verdict, Offline: x.Offline, Undone: x.Undone}
+		Author: e.cashier(x.Author), Verdict: x.Verdict, Offline: x.Offline, Undone: x.Undone}
 	surplus = x.Offline && !x.Out && !x.Undone && !x.Verdict.Passes()
 	v.Conflict = surplus
 	if t == nil {
@@ -424,6 +426,7 @@ func (x *scanRecord) write(f *frame.Writer) {
 		f.U32(n)
 	}
 	f.U16(x.Ticket.Check)
+	f.U16(x.Author)
 	f.U8(uint8(x.Ticket.Number))
 	f.U8(uint8(x.Verdict))
 	for _, flag := range [...]bool{x.Known, x.Out, x.Offline, x.Undone} {
@@ -441,6 +444,7 @@ func (x *scanRecord) read(f *frame.Reader) {
 	t.Event = holdfast.EventID(f.U32())
 	t.Version = f.U32()
 	t.Check = f.U16()
+	x.Author = f.U16()
 	t.Number = holdfast.TicketNumber(f.U8())
 	x.Verdict = holdfast.Verdict(f.U8())
 	x.Known = f.Bool()
@@ -475,6 +479,9 @@ func (c *checker) checkScans() {
 			}
 			if x.AtMs > s.wallMs || x.Verdict.Passes() && (!x.Known || x.Out != (x.Verdict == holdfast.ScanGoodbye)) {
 				c.require(false, RuleEntersOnce, "%s is impossible: %+v", x.ID, *x)
+			}
+			if int(x.Author) > len(e.life.Cashiers) {
+				c.require(false, RuleIndex, "%s has the unknown author %d", x.ID, x.Author)
 			}
 			if x.Verdict == holdfast.ScanWelcome && !x.Offline && !e.wasOutBefore(x) {
 				c.require(false, RuleEntersOnce, "%s admitted %s, which was inside", x.ID, x.Ticket)

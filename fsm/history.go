@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
@@ -98,6 +99,37 @@ func (m *Machine) addEffectToHistory(effect *effectRecord, done bool) {
 	m.addHistory(effect.Order, x)
 }
 
+// givenOutAgainMs is for how long the same tickets can be given to the same author without another record. So printing
+// again and again cannot push out what staff have done.
+const givenOutAgainMs = 60 * 60 * 1000
+
+// giveOutTickets records who gets the codes of the valid tickets that the order's buyer holds.
+func (m *Machine) giveOutTickets(c *command.GiveOutTickets) holdfast.Outcome {
+	e, hold, outcome := m.findOrder(c.Event, c.Order)
+	if outcome != holdfast.OK {
+		return outcome
+	}
+	s := &m.state
+	order := s.holds.At(hold).Order
+	o := s.orders.At(order)
+	details := s.detailsOf(o)
+	var tickets ticketSet
+	for index := range s.ticketsOf(o) {
+		if s.ticketStatus(o, &details, index) == holdfast.TicketValid {
+			tickets |= 1 << index
+		}
+	}
+	tickets &^= s.passedOn(&details)
+	isRepeat := func(x *historyRecord) bool {
+		isSame := x.Kind == holdfast.HistoryGivenOut && x.Tickets == tickets && e.cashier(x.Author) == m.auditedAuthor
+		return isSame && s.wallMs-x.AtMs < givenOutAgainMs
+	}
+	if tickets != 0 && !slices.ContainsFunc(s.historyOf(&details), isRepeat) {
+		m.addHistory(order, historyRecord{Kind: holdfast.HistoryGivenOut, Tickets: tickets})
+	}
+	return holdfast.OK
+}
+
 func answerOrderHistory(m *Machine, c *query.Call, q query.OrderRequest) ([]holdfast.HistoryEntry, error) {
 	history, ok := m.OrderHistory(c.Event, q.Order)
 	return history, found(ok, "order", q.Order)
@@ -150,7 +182,7 @@ func (s *state) scanHistory(e *event, o *orderRecord) (all []holdfast.HistoryEnt
 			kind = holdfast.HistoryScannedOut
 		}
 		all = append(all, holdfast.HistoryEntry{At: holdfast.WallTime(x.AtMs), Kind: kind, Door: x.door(),
-			Tickets: []holdfast.TicketNumber{x.Ticket.Number}})
+			Tickets: []holdfast.TicketNumber{x.Ticket.Number}, Author: e.cashier(x.Author)})
 	}
 	return all
 }

@@ -26,7 +26,7 @@ type eventLife struct {
 	Allocated     []allocatedSeat `cbor:"4,keyasint,omitempty"` // sorted by seat
 	RemovedBlocks []seatKey       `cbor:"5,keyasint,omitempty"` // seats that were blocked when they were removed
 	Refusals      []explanation   `cbor:"6,keyasint,omitempty"` // oldest first
-	// Cashiers has the authors who have sold or changed orders of the event: see cashierNumber.
+	// Cashiers has the authors who have sold, changed or scanned tickets of the event: see cashierNumber.
 	Cashiers []string `cbor:"12,keyasint,omitempty"`
 	// Receipts is the number of receipts and credit notes that it has issued. Letterheads are sorted by First.
 	Receipts    uint32       `cbor:"13,keyasint,omitzero"`

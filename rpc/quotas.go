@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/cluster/catalog"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/directory"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/node"
 )
 
@@ -200,7 +201,7 @@ type heldEvent struct {
 
 func (s *Server) holdingsOf(ctx context.Context, name string) (*holdings, error) {
 	h := &holdings{users: map[string]bool{}}
-	var users []holdfast.User
+	var users []organization.Member
 	_, err := s.node.ReadDirectory(ctx, true, func(m *directory.Machine) {
 		h.Organization = m.Organization(name)
 		users = m.Users()

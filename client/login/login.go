@@ -75,7 +75,7 @@ func (s Site) call(ctx context.Context, path string, in fields, out any) error {
 	if err != nil {
 		return err
 	}
-	q, err := http.NewRequestWithContext(ctx, http.MethodPost, strings.TrimSuffix(s.URL, "/")+"/api/v1/login"+path,
+	q, err := http.NewRequestWithContext(ctx, http.MethodPost, strings.TrimSuffix(s.URL, "/")+"/api/v1"+path,
 		bytes.NewReader(body))
 	if err != nil {
 		return err
@@ -136,13 +136,13 @@ type Device struct {
 
 // BeginDevice begins a sign-in that the person confirms in a browser.
 func (s Site) BeginDevice(ctx context.Context) (d Device, err error) {
-	return d, s.call(ctx, "/device", fields{}, &d)
+	return d, s.call(ctx, "/login/device", fields{}, &d)
 }
 
 // FinishDevice waits until the user has confirmed the sign-in in a browser, and returns the session.
 func (s Site) FinishDevice(ctx context.Context, d Device) (Session, error) {
 	for {
-		session, err := s.session(ctx, "/device/session", fields{"device": d.Device})
+		session, err := s.session(ctx, "/login/device/session", fields{"device": d.Device})
 		var refused *Error
 		if !errors.As(err, &refused) || refused.Code != "login_pending" {
 			return session, err
@@ -154,13 +154,18 @@ func (s Site) FinishDevice(ctx context.Context, d Device) (Session, error) {
 // organization. Pass the returned state to FinishMail.
 func (s Site) BeginMail(ctx context.Context, mail string) (state string, err error) {
 	var out struct{ State string }
-	err = s.call(ctx, "/mail", fields{"mail": mail}, &out)
+	err = s.call(ctx, "/login/mail", fields{"mail": mail}, &out)
 	return out.State, err
 }
 
 // FinishMail signs in with the mailed code.
 func (s Site) FinishMail(ctx context.Context, state, code string) (Session, error) {
-	return s.session(ctx, "/mail/session", fields{"state": state, "code": code})
+	return s.session(ctx, "/login/mail/session", fields{"state": state, "code": code})
+}
+
+// SignOut ends a session and every copy of it. It also succeeds if the session has ended before.
+func (s Site) SignOut(ctx context.Context, session Session) error {
+	return s.call(ctx, "/logout", fields{"session": session.Session}, new(struct{}))
 }
 
 func (s Site) session(ctx context.Context, path string, in fields) (Session, error) {

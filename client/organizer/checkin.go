@@ -81,6 +81,7 @@ type Scan struct {
 	Seat      string    `json:"seat,omitempty"`
 	PriceType string    `json:"price_type,omitempty"`
 	Door      string    `json:"door"`
+	Author    string    `json:"author,omitempty"` // who has scanned, as in the audit log
 	Out       bool      `json:"out,omitempty"`
 	At        time.Time `json:"at,omitzero"`
 	Offline   bool      `json:"offline,omitempty"`

@@ -54,7 +54,7 @@ type SectionCounts struct {
 // TierCounts counts the seats of a tier, or the units of an extra.
 type TierCounts struct {
 	Name  string         `json:"name"`
-	Price holdfast.Money `json:"price"`
+	Price holdfast.Money `json:"price,omitzero"` // missing for the role check-in
 	Counts
 }
 

@@ -76,7 +76,7 @@ type EventUpdate struct {
 // ExportEvent returns the event as a file. Applying it changes nothing. For a show or one of its dates, the file has all
 // dates that are still to come.
 var ExportEvent = define[EventRef, ExportedEvent](Row{Name: "exportEvent", Route: "GET /events/{event}/file",
-	Roles: AllStaff, Command: "event export",
+	Roles: FigureReaders, Command: "event export",
 	TakesShow: true, Summary: "Read an event as its file; applying that changes nothing",
 	Example: "holdfast event export hamlet > hamlet.yaml",
 })

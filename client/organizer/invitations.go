@@ -23,7 +23,8 @@ type InvitationRequest struct {
 	Days int               `json:"days,omitempty" help:"how long it can be accepted: 1 to 30, by default 7"`
 }
 
-// Invitation is a role that waits to be accepted. The person accepts it in the dashboard, after signing in.
+// Invitation is a role that waits to be accepted. The person accepts with the link in the mail, or in the dashboard
+// after signing in.
 type Invitation struct {
 	Mail      string            `json:"mail"`
 	Role      holdfast.UserRole `json:"role"`

@@ -17,7 +17,8 @@ type OrderBasics struct {
 	EventName  string `json:"event_name"`
 	EventTitle string `json:"event_title"`
 	SoldAt     string `json:"sold_at"` // RFC 3339, in UTC
-	// The page with the tickets. Only the buyer, and roles that may change the order, get it.
+	// The order's page. The buyer's link has the tickets. Roles that may change the order get one that works for 15
+	// minutes, and shows the page without codes or forms.
 	URL string `json:"url,omitempty"`
 
 	State        string       `json:"state" jsonschema_extras:"enumOf=OrderState"`

@@ -1,20 +1,20 @@
 package organizer
 
 // GetTickets reads the codes of an order's tickets. A ticket that is not valid, or that the buyer has passed on, is
-// left out.
+// left out. The order's history and the audit log record who has read them.
 var GetTickets = define[OrderRef, Tickets](Row{Name: "getOrderTickets",
 	Route: "GET /events/{event}/orders/{order}/tickets", Roles: OrderEditors, Command: "order tickets",
-	Summary: "Read the codes of an order's valid tickets, and the link to its page",
+	Summary: "Give out the codes of an order's valid tickets, which its history records",
 	Needs:   MasterKeys | Secret,
-	Help: `--pdf also writes the tickets into a file, one to a page. Everyone who has a code, the link or the file has the
-tickets. Staff need only "holdfast login". An operator needs the secret of the frontends, and the master keys for the name.`,
+	Help: `--pdf also writes the tickets into a file, one to a page. Everyone who has a code or the file has the tickets.
+Staff need only "holdfast login". An operator needs the secret of the frontends, and the master keys for the name.`,
 	Example: "holdfast order tickets hamlet K7M3QXA --pdf tickets.pdf",
 })
 
 // PrintTickets returns the tickets of GetTickets as a PDF. Without any it fails with the code no_valid_ticket.
 var PrintTickets = define[PrintRequest, File](Row{Name: "printOrderTickets",
 	Route: "GET /events/{event}/orders/{order}/tickets.pdf", Roles: OrderEditors, Command: "order tickets",
-	Summary: "Download an order's valid tickets as a PDF, one to a page"})
+	Summary: "Download an order's valid tickets as a PDF, one to a page, which its history records"})
 
 // PrintRequest names the order whose tickets are printed.
 type PrintRequest struct {
@@ -25,7 +25,7 @@ type PrintRequest struct {
 // Tickets gives access to an event. Treat it like a password.
 type Tickets struct {
 	Order   string       `json:"order"`
-	URL     string       `json:"url"` // the buyer's link
+	URL     string       `json:"url"` // as in Order: it shows no codes
 	Tickets []TicketCode `json:"tickets"`
 }
 

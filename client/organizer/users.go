@@ -1,6 +1,8 @@
 package organizer
 
 import (
+	"time"
+
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -24,13 +26,16 @@ type UserList struct {
 	Paging
 }
 
-// PutUser adds a user or changes the role.
-var PutUser = define[UserRequest, holdfast.User](Row{Name: "putUser", Route: "PUT /users/{mail}",
+// PutUser changes a user's role. A person who does not work for the organization yet is invited as by Invite, and has
+// the role after accepting. Only an operator adds a person at once.
+var PutUser = define[UserRequest, UserChange](Row{Name: "putUser", Route: "PUT /users/{mail}",
 	Roles: Owners, Command: "user set",
-	Summary: "Add a user, or change the role",
+	Summary: "Change a user's role, or invite a new one",
 	Args:    "ORGANIZATION MAIL ROLE",
 	Then:    ListUsers.Row,
-	Help: `The organization exists as soon as it has a user. Roles:
+	Help: `An operator adds a person at once, and the organization exists as soon as it has a user. After "holdfast login" or
+with an API key, a new person is invited, and has the role after accepting. An owner who gets another role loses what
+"user remove" says. Roles:
 
   owner       everything
   box-office  sell, block and release seats, refund
@@ -49,13 +54,21 @@ type UserRequest struct {
 	Role holdfast.UserRole `json:"role"`
 }
 
-// RemoveUser ends a person's access at once. It is safe to repeat.
+// UserChange is a user with the role that was asked for.
+type UserChange struct {
+	holdfast.User
+	Invitation *Invitation `json:"invitation,omitempty"` // if it is set, the person has the role only after accepting
+}
+
+// RemoveUser ends a person's access at once, with the API keys, read-only links, webhooks and invitations that the
+// person has made. It is safe to repeat.
 var RemoveUser = define[UserRef, None](Row{Name: "removeUser", Route: "DELETE /users/{mail}",
 	Roles: Owners, Command: "user remove",
 	Summary: "Remove a user",
 	Args:    "ORGANIZATION MAIL",
 	Then:    ListUsers.Row,
-	Help:    "A person who is signed in loses access at once.",
+	Help: `A person who is signed in loses access at once. The API keys, read-only links, webhooks and invitations that the
+person has made end too: "api-key list" and "webhook list" show their makers.`,
 })
 
 // UserRef names a user.
@@ -85,8 +98,12 @@ type APIKeyRequest struct {
 type APIKey struct {
 	Name        string            `json:"name"`
 	Role        holdfast.UserRole `json:"role"`
-	Fingerprint string            `json:"fingerprint"`   // tells the key from earlier ones of its name in the audit log
-	Key         string            `json:"key,omitempty"` // the secret; only when the key is created
+	Fingerprint string            `json:"fingerprint"` // tells the key from earlier ones of its name in the audit log
+	// MadeBy is an owner's address, another key, or an operator. The key ends when its maker is no longer an owner.
+	MadeBy     string    `json:"made_by"`
+	MadeAt     time.Time `json:"made_at"`
+	LastUsedAt time.Time `json:"last_used_at,omitzero"` // the last use may be up to an hour later
+	Key        string    `json:"key,omitempty"`         // the secret; only when the key is created
 }
 
 // ListAPIKeys lists the keys without their secrets.
@@ -94,7 +111,7 @@ var ListAPIKeys = define[ListRequest, APIKeyList](Row{Name: "listAPIKeys", Route
 	Roles: Owners, Command: "api-key list",
 	Summary: "List the API keys",
 	Args:    "ORGANIZATION",
-	Columns: "name role fingerprint",
+	Columns: "name role fingerprint made_by last_used_at:last_used",
 })
 
 // APIKeyList is a page of API keys, ordered by name.
@@ -103,12 +120,14 @@ type APIKeyList struct {
 	Paging
 }
 
-// RevokeAPIKey makes a key invalid at once.
+// RevokeAPIKey makes a key invalid at once, with the keys, webhooks and invitations that were made with it.
 var RevokeAPIKey = define[APIKeyRef, None](Row{Name: "revokeAPIKey", Route: "DELETE /api-keys/{name}",
 	Roles: Owners, Command: "api-key revoke",
 	Summary: "Make an API key invalid at once",
 	Args:    "ORGANIZATION NAME",
 	Then:    ListAPIKeys.Row,
+	Help: `The keys, webhooks and invitations that were made with it end too. To replace a key and keep its keys and webhooks,
+create the new key with the old one, and revoke the old key with the new one.`,
 })
 
 // APIKeyRef names an API key.

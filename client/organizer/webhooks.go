@@ -25,8 +25,11 @@ type WebhookSettings struct {
 type Webhook struct {
 	ID string `json:"id"`
 	WebhookSettings
-	Failed int    `json:"failed"`           // how many of its kept deliveries have not arrived
-	Secret string `json:"secret,omitempty"` // whsec_…, as in Standard Webhooks; only when the webhook is created
+	// MadeBy has made it or saved it last. The webhook ends when that person or key is no longer an owner.
+	MadeBy     string    `json:"made_by"`
+	LastUsedAt time.Time `json:"last_used_at,omitzero"` // of the latest try to deliver a message
+	Failed     int       `json:"failed"`                // how many of its kept deliveries have not arrived
+	Secret     string    `json:"secret,omitempty"`      // whsec_…, as in Standard Webhooks; only when the webhook is created
 }
 
 // ListWebhooks lists the webhooks without their secrets.

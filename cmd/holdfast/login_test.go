@@ -224,7 +224,12 @@ func TestPeopleWorkThroughTheSite(t *testing.T) {
 	s.prints("anna", "event show yard", exitNotFound, "")
 	s.prints("anna", "user remove acme vic@example.org", exitOK, "")
 	s.prints("vic", "event list", exitDenied, `^holdfast: event list: this address works for no organization here`)
+	s.write("copy.json", readFile(t, s.file("anna.json")))
+	s.prints("copy", "event list", exitOK, "hall")
+	s.prints("anna", "user set acme new@example.org viewer", exitOK, "new@example.org +viewer")
+	s.prints("anna", "invitation list acme", exitOK, "new@example.org")
 	s.prints("anna", "logout", exitOK, "")
+	s.prints("copy", "event list", exitDenied, "not signed in any more")
 }
 
 func TestLoginWithoutTLSWorksOnlyOnThisMachine(t *testing.T) {

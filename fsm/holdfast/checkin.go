@@ -83,6 +83,7 @@ type Scan struct {
 	ID      ScanID
 	Ticket  TicketRef // as it was scanned
 	Door    string
+	Author  string    `cbor:",omitzero"` // who has scanned, as in the audit log
 	Out     bool      `cbor:",omitzero"`
 	At      time.Time // by the shard's wall clock or, if Offline, by the scanner's
 	Verdict Verdict

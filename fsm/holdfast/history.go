@@ -16,8 +16,8 @@ type HistoryEntry struct {
 	Tickets     []TicketNumber     `cbor:",omitempty"`
 	From, To    SeatIndex          // for HistoryReseated
 	Door        string             `cbor:",omitzero"` // for scans
-	// Author names who has made the change, as the audit log does. It is empty for what the buyer, a door, the payment
-	// provider or the shard has done.
+	// Author names who has made the change, as the audit log does. It is empty for what the buyer, the payment provider
+	// or the shard has done.
 	Author string `cbor:",omitzero"`
 }
 
@@ -50,12 +50,13 @@ const (
 	HistoryScanUndone      HistoryKind = 22 // a scan at this time, which was taken back later
 	HistoryMovedOut        HistoryKind = 23 // to another date
 	HistoryMovedIn         HistoryKind = 24 // from another date
+	HistoryGivenOut        HistoryKind = 25 // staff have read or printed the codes
 )
 
 var historyKindNames = []string{"", "booked", "captured", "refund_paid", "refund_retried", "mail_requested",
 	"mail_sent", "mail_failed", "friend_mailed", "address_changed", "details_changed", "erased", "reseated", "offered",
 	"offer_withdrawn", "passed_on", "recalled", "returned", "return_withdrawn", "scanned_in", "scanned_out",
-	"scan_refused", "scan_undone", "moved_out", "moved_in"}
+	"scan_refused", "scan_undone", "moved_out", "moved_in", "given_out"}
 
 func (k HistoryKind) String() string { return enumName(historyKindNames, "history_kind_", uint8(k)) }
 

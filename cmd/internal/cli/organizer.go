@@ -67,7 +67,7 @@ func (a *App) Organizer(cmd *cobra.Command, organization string) (organizer.Call
 		if err != nil {
 			return nil, err
 		}
-		cfg.OrderPath = secrets.OrderPath
+		cfg.OrderPath = secrets.StaffOrderPath
 		cfg.Signer = func(ctx context.Context) (*ticketcode.Signer, error) { return secrets.TicketSigner(ctx, c) }
 	}
 	return operation.New(cfg).AsOperator(organization), nil // it opens no clients, and so needs no Close

@@ -99,9 +99,9 @@ func describeScan(s organizer.Scan) string {
 }
 
 func drawScans(w io.Writer, o organizer.Scans) {
-	console.Row(w, "SCAN", "AT", "DOOR", "TICKET", "SEAT", "ANSWER")
+	console.Row(w, "SCAN", "AT", "DOOR", "TICKET", "SEAT", "ANSWER", "BY")
 	for _, s := range o.Scans {
-		console.Row(w, s.ID, formatTime(s.At), s.Door, s.Ticket, s.Seat, describeScan(s))
+		console.Row(w, s.ID, formatTime(s.At), s.Door, s.Ticket, s.Seat, describeScan(s), s.Author)
 	}
 }
 

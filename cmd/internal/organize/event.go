@@ -139,14 +139,14 @@ func drawEvent(w io.Writer, o organizer.Event) {
 	drawPhases(w, o.Phases, o.TimeZone)
 	head("TIER", "PRICE")
 	for _, t := range o.Tiers {
-		line(t.Name, console.Money(t.Price), t.Counts)
+		line(t.Name, formatPrice(t.Price), t.Counts)
 	}
 	line("all", "", o.Total)
 	if len(o.Extras) > 0 {
 		head("EXTRA", "PRICE")
 	}
 	for _, t := range o.Extras {
-		line(t.Name, console.Money(t.Price), t.Counts)
+		line(t.Name, formatPrice(t.Price), t.Counts)
 	}
 	head("ALLOCATION", "")
 	for _, p := range o.Allocations {
@@ -187,4 +187,12 @@ func drawDates(w io.Writer, o organizer.DateList) {
 		}
 		console.Row(w, e.Name, starts, cmp.Or(e.Status, "-"), e.Sale, e.Total.Capacity, e.Total.Free, e.Total.Sold)
 	}
+}
+
+// formatPrice returns "" for a price that the caller's role may not see.
+func formatPrice(price holdfast.Money) string {
+	if price == (holdfast.Money{}) {
+		return ""
+	}
+	return console.Money(price)
 }

@@ -1,11 +1,15 @@
 package organize
 
 import (
+	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -24,7 +28,7 @@ func loginCommand(a *cli.App) *cobra.Command {
 organizers' commands then go to the site, with the rights of your role, unless --endpoints or --identity is given. The
 operators' commands, such as cluster and backup, always need a certificate.
 
-The session is in ` + "`~/.config/holdfast/session.json`" + `, or where ` + cli.SessionFileEnv + ` says. "holdfast logout" deletes it.`,
+The session is in ` + "`~/.config/holdfast/session.json`" + `, or where ` + cli.SessionFileEnv + ` says. "holdfast logout" ends it.`,
 		Example: `  holdfast login https://tickets.example.org
   holdfast login https://tickets.example.org --mail anna@example.org`,
 		Args: cobra.ExactArgs(1),
@@ -115,17 +119,30 @@ func signIn(a *cli.App, cmd *cobra.Command, site login.Site, mail string) (login
 func logoutCommand(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "logout",
-		Short: "End the session of holdfast login on this machine",
-		Args:  cobra.NoArgs,
-		RunE: func(*cobra.Command, []string) error {
-			path, err := cli.SessionFile()
-			if err == nil {
-				err = os.Remove(path)
-			}
-			if errors.Is(err, fs.ErrNotExist) {
-				return nil
-			}
-			return err
-		},
+		Short: "End the session of holdfast login, and every copy of it",
+		Long: `End the session of "holdfast login" at the site, so that no copy of it works any more, and delete its file. If the
+site does not answer, the file stays, so that you can try again.`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return signOut(cmd.Context()) },
 	}
+}
+
+func signOut(ctx context.Context) error {
+	path, err := cli.SessionFile()
+	if err != nil {
+		return err
+	}
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	var saved cli.SavedSession
+	if json.Unmarshal(text, &saved) == nil && time.Now().UnixMilli() < saved.ExpiresMs {
+		if err := (login.Site{URL: saved.Site}).SignOut(ctx, saved.Session); err != nil {
+			return fmt.Errorf("the session is still valid: try again, or delete %s to forget it here: %w", path, err)
+		}
+	}
+	return os.Remove(path)
 }

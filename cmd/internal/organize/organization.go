@@ -32,6 +32,22 @@ func profileSet(a *cli.App) *command {
 	})
 }
 
+func userSet(a *cli.App) *command {
+	c, in := fromRow(a, organizer.PutUser)
+	c.run = func() error {
+		change, err := call(c, organizer.PutUser, *in)
+		if err != nil {
+			return err
+		}
+		if change.Invitation != nil {
+			a.Progress("%s is invited, and has the role after accepting.", change.Mail)
+			return c.printAs(organizer.Invite.Row, *change.Invitation)
+		}
+		return printResult(c, organizer.ListUsers, organizer.ListRequest{})
+	}
+	return c
+}
+
 func translationSet(a *cli.App) *command {
 	c, in := fromRow(a, organizer.UpdateTranslations)
 	return c.before(func() error {
@@ -61,9 +77,10 @@ func drawWebhook(w io.Writer, o organizer.Webhook) {
 }
 
 func drawWebhooks(w io.Writer, o organizer.WebhookList) {
-	console.Row(w, "WEBHOOK", "URL", "TOPICS", "PERSONAL DATA", "FAILED")
+	console.Row(w, "WEBHOOK", "URL", "TOPICS", "PERSONAL DATA", "FAILED", "MADE BY", "LAST USED")
 	for _, h := range o.Items {
-		console.Row(w, h.ID, h.URL, cmp.Or(strings.Join(h.Topics, ","), "all"), console.YesNo(h.PersonalData), h.Failed)
+		console.Row(w, h.ID, h.URL, cmp.Or(strings.Join(h.Topics, ","), "all"), console.YesNo(h.PersonalData), h.Failed,
+			h.MadeBy, formatTime(h.LastUsedAt))
 	}
 }
 

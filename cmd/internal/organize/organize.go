@@ -83,6 +83,7 @@ var byHand = map[string]func(*cli.App) *command{
 	"report receipts":   reportReceipts,
 	"report sales":      eventReport("sales"),
 	"report tickets":    eventReport("tickets"),
+	"user set":          userSet,
 	"translation set":   translationSet,
 }
 

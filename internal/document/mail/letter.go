@@ -31,12 +31,17 @@ type Letter struct {
 	Note       string       // set apart, below the buttons
 	Buttons    []brand.Link // the text form prints their addresses
 	Footnote   string       // why the reader gets this mail
+	// HasSecret keeps replies from the organizer, because a reply quotes the link or the code in the mail.
+	HasSecret bool
 }
 
 // To renders the letter for a recipient.
 func (l Letter) To(recipient person.Person) (Message, error) {
 	message, err := render(messageView{Letter: l})
 	message.To = recipient
+	if l.HasSecret {
+		message.ReplyTo = ""
+	}
 	return message, err
 }
 

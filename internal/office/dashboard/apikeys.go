@@ -30,12 +30,21 @@ func (d *Dashboard) keysPage(req *request) (err error) {
 	if err != nil {
 		page.explain(req, err)
 	}
-	for list := (organizer.APIKeyList{Paging: organizer.Paging{HasMore: true}}); list.HasMore; {
-		if list, err = organizer.ListAPIKeys.Call(req.Context(), req.caller(),
-			organizer.ListRequest{Cursor: list.NextCursor}); err != nil {
-			return err
-		}
-		page.Keys = append(page.Keys, list.Items...)
+	if page.Keys, err = req.ownKeys(); err != nil {
+		return err
 	}
 	return req.renderStatus(page.status(), "apikeys", &page)
+}
+
+// ownKeys returns the API keys of req.User's organization.
+func (req *request) ownKeys() (all []organizer.APIKey, _ error) {
+	page := organizer.ListRequest{Limit: listLimit}
+	for {
+		list, err := organizer.ListAPIKeys.Call(req.Context(), req.caller(), page)
+		all = append(all, list.Items...)
+		if err != nil || !list.HasMore {
+			return all, err
+		}
+		page.Cursor = list.NextCursor
+	}
 }

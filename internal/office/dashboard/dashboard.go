@@ -94,7 +94,7 @@ func (d *Dashboard) routes() []route {
 		{"POST /signin", nil, d.mailCode},
 		{"POST /signin/code", nil, d.checkCode},
 		{"GET /signin/{link}", nil, d.checkLink},
-		{"POST /signout", allStaff, d.signOut},
+		{"POST /signout", nil, d.signOut}, // also for a person who has no role
 		{"GET /{$}", allStaff, d.eventsPage},
 
 		{"GET /setup/{link}", nil, d.setupPage},
@@ -115,8 +115,9 @@ func (d *Dashboard) routes() []route {
 		{"POST /organization/webhooks", owners, ofOrganization(d.webhooksPage)},
 		{"GET /api-keys", owners, ofOrganization(d.keysPage)},
 		{"POST /api-keys", owners, ofOrganization(d.keysPage)},
+		{"GET /invitations/{link}", nil, d.invitationLinkPage},
+		{"POST /invitations/{link}", nil, d.invitationLinkPage},
 		// An invited person has a session before they have a role.
-		{"GET /invitations/{link}", nil, d.openInvitation},
 		{"GET /invitations", nil, d.invitationsPage},
 		{"POST /invitations", nil, d.invitationsPage},
 
@@ -150,6 +151,7 @@ func (d *Dashboard) routes() []route {
 		{"POST /events/{event}/sell", seatManagers, d.changeBasket},
 		{"POST /events/{event}/sell/complete", seatManagers, d.completeSale},
 		{"GET /events/{event}/sell/takings", organizer.TakingsReaders, d.takingsPage},
+		{"GET /events/{event}/orders/{order}/tickets", seatManagers, d.showTickets},
 		{"GET /events/{event}/orders/{order}/tickets.pdf", seatManagers, d.printTickets},
 		{"POST /events/{event}/orders/{order}/invoice", seatManagers, orderForm(settleInvoice)},
 

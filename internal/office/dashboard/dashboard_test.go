@@ -53,6 +53,7 @@ var allowed = map[string]string{
 	"POST /sell":                      "owner box-office",
 	"POST /sell/complete":             "owner box-office",
 	"GET /sell/takings":               "owner box-office auditor",
+	"GET /orders/{order}/tickets":     "owner box-office",
 	"GET /orders/{order}/tickets.pdf": "owner box-office",
 	"POST /orders/{order}/invoice":    "owner box-office",
 

@@ -11,6 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
+	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
 
 // This file has the page of an organization's colleagues, and those on which an invited person answers.
@@ -18,6 +20,7 @@ import (
 type colleague struct {
 	holdfast.User
 	Roles []settingsOption
+	Made  []string // what ends when the person ceases to be an owner
 }
 
 func (d *Dashboard) peoplePage(req *request) (err error) {
@@ -48,9 +51,13 @@ func (d *Dashboard) peoplePage(req *request) (err error) {
 	if err != nil {
 		return err
 	}
+	made, err := req.madeByOwners()
+	if err != nil {
+		return err
+	}
 	for _, u := range users {
 		if staff.ParseReadOnlyLink(u.Mail).Event == 0 {
-			page.People = append(page.People, colleague{u, roleOptions(u.Role)})
+			page.People = append(page.People, colleague{u, roleOptions(u.Role), made[u.Mail]})
 		}
 	}
 	invited, err := organizer.ListInvitations.Call(req.Context(), req.caller(), organizer.None{})
@@ -59,6 +66,33 @@ func (d *Dashboard) peoplePage(req *request) (err error) {
 	}
 	page.Invitations = invited.Items
 	return req.renderStatus(page.status(), "people", &page)
+}
+
+// madeByOwners names the API keys and the webhooks of each maker, with those that the maker's keys have made.
+func (req *request) madeByOwners() (map[string][]string, error) {
+	keys, err := req.ownKeys()
+	if err != nil {
+		return nil, err
+	}
+	hooks, err := organizer.ListWebhooks.Call(req.Context(), req.caller(), organizer.None{})
+	makerOfKey := map[string]string{}
+	for _, key := range keys {
+		makerOfKey[apikey.LabelOf(key.Name, key.Fingerprint)] = key.MadeBy
+	}
+	made := map[string][]string{}
+	note := func(maker, what string) {
+		for range keys { // no chain of keys is longer
+			maker = cmp.Or(makerOfKey[maker], maker)
+		}
+		made[maker] = append(made[maker], what)
+	}
+	for _, key := range keys {
+		note(key.MadeBy, "the API key "+key.Name)
+	}
+	for _, hook := range hooks.Items {
+		note(hook.MadeBy, "the webhook "+hook.URL)
+	}
+	return made, err
 }
 
 // ownUsers returns the users of req.User's organization, with those of read-only links.
@@ -82,23 +116,52 @@ func (d *Dashboard) changePeople(req *request) (notice, error) {
 	case "revoke":
 		return notice{Text: "The invitation is withdrawn."}, call(req, organizer.RevokeInvitation, who)
 	case "role":
-		return notice{Text: who.Mail + " has the new role."},
-			call(req, organizer.PutUser, organizer.UserRequest{Mail: who.Mail, Role: req.role()})
+		change, err := organizer.PutUser.Call(req.Context(), req.caller(),
+			organizer.UserRequest{Mail: who.Mail, Role: req.role()})
+		if change.Invitation != nil { // the person was removed meanwhile
+			return d.invited(*change.Invitation), err
+		}
+		return notice{Text: who.Mail + " has the new role."}, err
 	}
 	days, _ := strconv.Atoi(req.PostFormValue("days")) // 0 is the default
 	i, err := organizer.Invite.Call(req.Context(), req.caller(),
 		organizer.InvitationRequest{Mail: who.Mail, Role: req.role(), Days: days})
-	if i.NotMailed != "" {
-		return notice{Failed: true, Text: fmt.Sprintf("%s is invited, but got no mail: %s. Ask them to sign in at %s/.",
-			i.Mail, i.NotMailed, d.PublicURL+Path)}, err
-	}
-	return notice{Text: "The invitation is on its way to " + i.Mail + "."}, err
+	return d.invited(i), err
 }
 
-// openInvitation handles the link in an invitation's mail. It accepts nothing, because mail scanners open links too.
-func (d *Dashboard) openInvitation(req *request) error {
-	return req.startSession(d.Staff.FinishInvitationLink(req.Context(), req.PathValue("link")))
+func (d *Dashboard) invited(i organizer.Invitation) notice {
+	if i.NotMailed != "" {
+		return notice{Failed: true, Text: fmt.Sprintf("%s is invited, but got no mail: %s. Ask them to sign in at %s/.",
+			i.Mail, i.NotMailed, d.PublicURL+Path)}
+	}
+	return notice{Text: "The invitation is on its way to " + i.Mail + "."}
 }
+
+// invitationLinkPage handles the link in an invitation's mail. Opening it accepts nothing, because mail scanners open
+// links too. The form needs no CSRF token, because its address is the secret.
+func (d *Dashboard) invitationLinkPage(req *request) error {
+	invitation, err := d.Staff.InvitationOfLink(req.Context(), req.PathValue("link"))
+	if err != nil {
+		return req.signInFailed(err)
+	}
+	open := []organization.Invitation{invitation}
+	if req.Method != http.MethodPost {
+		return d.showInvitations(req, open)
+	}
+	accept := req.PostFormValue("accept") != ""
+	if err := d.Staff.Answer(req.Context(), open, invitation.User.Organization, accept); err != nil {
+		return req.signInFailed(err)
+	}
+	if !accept {
+		return req.redirectTo(Path+"/", notice{Text: declined})
+	}
+	return req.redirectTo(Path+"/", notice{Text: joined + " You sign in as " + invitation.User.Mail + "."})
+}
+
+const (
+	joined   = "Welcome. You have joined."
+	declined = "You have declined the invitation."
+)
 
 type invitationView struct {
 	holdfast.User
@@ -118,10 +181,10 @@ func (d *Dashboard) invitationsPage(req *request) error {
 			return errCSRF
 		}
 		accept := req.PostFormValue("accept") != ""
-		if err := d.Staff.Answer(req.Context(), req.session, req.PostFormValue("organization"), accept); err != nil {
+		if err := d.Staff.Answer(req.Context(), open, req.PostFormValue("organization"), accept); err != nil {
 			return req.redirectTo(Path+"/", notice{Text: sentence(req.explain(err)), Failed: true})
 		}
-		result := map[bool]string{true: "Welcome. You have joined.", false: "You have declined the invitation."}[accept]
+		result := map[bool]string{true: joined, false: declined}[accept]
 		if len(open) > 1 {
 			return req.redirectTo(Path+"/invitations", notice{Text: result})
 		}
@@ -131,6 +194,11 @@ func (d *Dashboard) invitationsPage(req *request) error {
 		http.Redirect(req.w, req.Request, Path+"/", http.StatusSeeOther)
 		return nil
 	}
+	req.User.Mail = open[0].User.Mail
+	return d.showInvitations(req, open)
+}
+
+func (d *Dashboard) showInvitations(req *request, open []organization.Invitation) error {
 	var views []invitationView
 	for _, i := range open {
 		b, err := d.Brands.Of(req.Context(), i.User.Organization)
@@ -140,7 +208,6 @@ func (d *Dashboard) invitationsPage(req *request) error {
 		views = append(views, invitationView{i.User, cmp.Or(b.Profile.Name, i.User.Organization),
 			DescribeRole(i.User.Role), b.Look(locale.English)})
 	}
-	req.User.Mail = open[0].User.Mail
 	return req.render("invitations", views)
 }
 

@@ -95,7 +95,8 @@ func (req *request) authorize(allowed roles) (err error) {
 	if len(req.users) == 0 {
 		return errNoRole
 	}
-	// Without an event, a person who works for several organizations acts for the first one in which the role is enough.
+	// Without an event, a person who works for several organizations acts for the one in which they have had a
+	// sufficient role longest. So another organization cannot make itself the default.
 	first := slices.IndexFunc(req.users, func(u holdfast.User) bool { return slices.Contains(allowed, u.Role) })
 	req.User = req.users[max(first, 0)]
 	if name := req.PathValue("event"); name != "" {

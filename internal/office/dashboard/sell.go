@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"html/template"
 	"net/http"
 	"net/url"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
@@ -370,6 +372,28 @@ func (d *Dashboard) printTickets(req *request) error {
 	req.w.Header().Set("Content-Type", file.ContentType)
 	_, _ = pdf.WriteTo(req.w) // fails only if the browser has disconnected
 	return nil
+}
+
+// showTickets shows the codes of an order's tickets on the screen, for the customer's camera.
+func (d *Dashboard) showTickets(req *request) error {
+	given, err := organizer.GetTickets.Call(req.Context(), req.caller(),
+		organizer.OrderRef{Event: req.Event.Name, Order: req.PathValue("order")})
+	if err != nil {
+		return err
+	}
+	type shownTicket struct {
+		organizer.Ticket
+		QR template.HTML
+	}
+	var shown []shownTicket
+	for _, t := range given.Tickets {
+		var svg strings.Builder
+		if err := ticket.WriteSVG(&svg, t.Code, t.Name); err != nil {
+			return err
+		}
+		shown = append(shown, shownTicket{t.Ticket, template.HTML(svg.String())})
+	}
+	return req.render("tickets", shown)
 }
 
 var saleKindTexts = map[string]string{"payment": "Online", "card": "Card on your terminal", "free": "Free of charge"}

@@ -83,6 +83,14 @@ func (req *request) startSession(s staff.Session, err error) error {
 }
 
 func (d *Dashboard) signOut(req *request) error {
+	req.session = req.cookie(SessionCookie)
+	if req.session != "" && !req.hasCSRF() {
+		return errCSRF
+	}
+	// After an error the cookie stays, so that the person can try again.
+	if _, err := d.Staff.SignOut(req.Context(), &staff.SignOutRequest{Session: req.session}); err != nil {
+		return err
+	}
 	req.setCookie(SessionCookie, "", -time.Second)
 	http.Redirect(req.w, req.Request, Path+"/", http.StatusSeeOther)
 	return nil

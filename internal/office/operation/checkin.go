@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/ticket"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -113,6 +114,7 @@ func newScan(e *view.Event, s holdfast.Scan) organizer.Scan {
 	out := organizer.Scan{ID: s.ID.String(), Verdict: s.Verdict.String(), Passes: s.Verdict.Passes() && !s.Undone,
 		Message: VerdictTexts[s.Verdict].Title, Ticket: s.Ticket.String(), Door: s.Door, Out: s.Out, At: s.At,
 		Offline: s.Offline, Undone: s.Undone, Conflict: s.Conflict, OtherDoor: s.OtherDoor, OtherAt: s.OtherAt}
+	out.Author = apikey.AuthorLabel(s.Author)
 	if s.Known {
 		out.Seat = e.Layout.Label(s.Seat)
 		if !e.Layout.IsExtra(s.Seat) {

@@ -16,7 +16,7 @@ func init() {
 		dates, err := c.DataClient.Dates(c, c.Event)
 		list := organizer.DateList{Show: c.Event.Spec.ShowName()}
 		for _, date := range dates {
-			list.Items = append(list.Items, NewEvent(date))
+			list.Items = append(list.Items, c.eventForRole(date))
 		}
 		return list, err
 	})

@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -21,7 +22,7 @@ import (
 func init() {
 	handle(organizer.ListEvents, listEvents)
 	handle(organizer.GetEvent, func(c *Call, _ *organizer.EventRef) (organizer.Event, error) {
-		return NewEvent(*c.Event), nil
+		return c.eventForRole(*c.Event), nil
 	})
 	handle(organizer.CheckEvent, func(c *Call, _ *organizer.EventRef) (out organizer.Checks, _ error) {
 		for _, result := range eventcheck.Run(c, c.Client, c.Event, c.Members, nil, c.now()) {
@@ -97,6 +98,20 @@ func showSeatsChanged(c *Call, in *organizer.SeatsRequest) (organizer.SeatsChang
 	}
 	event, err := showEvent(c, in)
 	return organizer.SeatsChanged{Event: event, Changed: len(seats)}, err
+}
+
+// eventForRole returns an event as the caller may see it: door staff get no prices.
+func (c *Call) eventForRole(e view.Event) organizer.Event {
+	out := NewEvent(e)
+	if c.May(organizer.FigureReaders) {
+		return out
+	}
+	for _, list := range [][]organizer.TierCounts{out.Tiers, out.Extras} {
+		for i := range list {
+			list[i].Price = holdfast.Money{}
+		}
+	}
+	return out
 }
 
 // showEvent returns the call's event as it is after a change.

@@ -79,6 +79,7 @@ var historyTexts = map[string]string{
 	"offer_withdrawn":   "Offer withdrawn",
 	"passed_on":         "Accepted by a friend",
 	"recalled":          "Given back to the buyer",
+	"given_out":         "Tickets printed or read by staff",
 	"returned":          "Returned for resale",
 	"return_withdrawn":  "Return withdrawn",
 	"moved_out":         "Moved to another date",

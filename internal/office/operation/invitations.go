@@ -8,7 +8,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -45,12 +44,12 @@ func (c *Call) invitationOf(i organization.Invitation) organizer.Invitation {
 		Role:      i.User.Role,
 		ExpiresAt: expires,
 		Expired:   !expires.After(c.now()),
-		InvitedBy: strings.TrimPrefix(apikey.AuthorLabel(i.Author), c.User.Organization+"/"),
+		InvitedBy: c.authorLabel(i.Author),
 	}
 }
 
 func invite(c *Call, in *organizer.InvitationRequest) (out organizer.Invitation, err error) {
-	users, err := c.users(false)
+	users, err := c.users()
 	if err != nil {
 		return out, err
 	}
@@ -60,7 +59,9 @@ func invite(c *Call, in *organizer.InvitationRequest) (out organizer.Invitation,
 		Mail:         strings.ToLower(m.mail("mail", in.Mail)),
 		Role:         in.Role,
 	}
-	if apikey.Is(user.Mail) || slices.ContainsFunc(users, func(u holdfast.User) bool { return u.Mail == user.Mail }) {
+	if !organization.IsPerson(user.Mail) {
+		m.add("mail", "no mail reaches this address")
+	} else if slices.ContainsFunc(users, func(u holdfast.User) bool { return u.Mail == user.Mail }) {
 		m.add("mail", "this address already works for the organization")
 	}
 	if in.Role == holdfast.NoRole {
@@ -69,7 +70,7 @@ func invite(c *Call, in *organizer.InvitationRequest) (out organizer.Invitation,
 	if in.Days < 0 || in.Days > invitationDaysMax {
 		m.add("days", "an invitation lasts 1 to %d days", invitationDaysMax)
 	}
-	invitation := organization.Invitation{User: user, Author: c.User.Organization + "/" + c.User.Mail,
+	invitation := organization.Invitation{User: user, Author: c.author(),
 		ExpiresMs: c.now().AddDate(0, 0, cmp.Or(in.Days, invitationDaysDefault)).UnixMilli()}
 	if err = m.err(); err == nil {
 		err = conn.Of(c.Client).SubmitToDirectory(c, &command.PutInvitation{User: user, ExpiresMs: invitation.ExpiresMs})

@@ -332,6 +332,8 @@ func TestChangesWithoutAKeyCanBeRepeated(t *testing.T) {
 		Codes:    codes,
 	}))
 	s.twice(stepOf(organizer.DeleteEvent, organizer.EventRef{Event: "gala"}))
+	sam := holdfast.User{Organization: "acme", Mail: "sam@example.org", Role: holdfast.RoleViewer}
+	s.must(conn.Of(s.client).SubmitToDirectory(s.Context(), &command.PutUser{User: sam}))
 	s.twice(stepOf(organizer.PutUser, organizer.UserRequest{Mail: "sam@example.org", Role: holdfast.RoleSupport}))
 	s.twice(stepOf(organizer.RemoveUser, organizer.UserRef{Mail: "sam@example.org"}))
 	s.twice(stepOf(organizer.CreateAPIKey, organizer.APIKeyRequest{Name: "shop", Role: holdfast.RoleViewer}))

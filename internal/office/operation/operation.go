@@ -37,11 +37,12 @@ type Config struct {
 	// DataClient has the program's own certificate, with which it may read and write personal data.
 	DataClient *client.Client
 	// Identity signs the tokens of users. It is nil if the cluster has no certificates: the tokens are then unsigned.
-	Identity    *identity.Identity
-	Vault       *person.Vault
-	PublicURL   string
-	Now         func() time.Time // nil means time.Now
-	OrderPath   func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string
+	Identity  *identity.Identity
+	Vault     *person.Vault
+	PublicURL string
+	Now       func() time.Time // nil means time.Now
+	// OrderPath is clustersecret.Secrets.StaffOrderPath. Operations cannot make a buyer's link.
+	OrderPath   func(order holdfast.OrderID, now time.Time) string
 	Signer      func(context.Context) (*ticketcode.Signer, error)
 	Printer     *ticket.Printer // nil means one that reports nothing
 	Locale      *locale.Locale  // of buyers who chose none; nil means English

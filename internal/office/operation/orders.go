@@ -71,12 +71,12 @@ func (c *Call) ShowOrder(o report.Order) organizer.Order {
 	return out
 }
 
-// pageOfOrder returns the address of the buyer's page, or "" if the caller may not open it.
+// pageOfOrder returns a short-lived address that only shows the buyer's page, or "" if the caller may not open it.
 func (c *Call) pageOfOrder(o *holdfast.Order) string {
 	if c.OrderPath == nil || !c.May(organizer.OrderEditors) {
 		return ""
 	}
-	return c.PublicURL + c.OrderPath(c.Event.ID, o.ID, o.TicketVersion)
+	return c.PublicURL + c.OrderPath(o.ID, c.now())
 }
 
 func invalidOrder(field, format string, args ...any) error {

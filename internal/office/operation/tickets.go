@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -18,9 +19,9 @@ func init() {
 	handle(organizer.PrintTickets, printTickets)
 }
 
-// tickets reads an order, and the tickets that its buyer has. If language is not nil, it chooses the language of the
-// organizer's texts.
-func (c *Call) tickets(
+// giveOutTickets reads an order and the tickets that its buyer has, and records who gets their codes. It is the only
+// way by which a code reaches staff. If language is not nil, it chooses the language of the organizer's texts.
+func (c *Call) giveOutTickets(
 	name string, language func(report.Order) *locale.Locale,
 ) (o report.Order, set ticket.Set, err error) {
 	signer, err := c.TicketSigner()
@@ -37,11 +38,17 @@ func (c *Call) tickets(
 		summary = summary.WithTexts(b.Spec(language(o), summary.Spec))
 		holder.Translate = func(choice string) string { return b.Text(language(o), choice) }
 	}
-	return o, ticket.For(summary, holder, ticket.Codes(signer, summary)), nil
+	set = ticket.For(summary, holder, ticket.Codes(signer, summary))
+	if len(set.Usable()) > 0 {
+		if err := c.send(&command.GiveOutTickets{Order: o.ID}); err != nil {
+			return o, ticket.Set{}, err
+		}
+	}
+	return o, set, nil
 }
 
 func getTickets(c *Call, in *organizer.OrderRef) (organizer.Tickets, error) {
-	o, set, err := c.tickets(in.Order, nil)
+	o, set, err := c.giveOutTickets(in.Order, nil)
 	if err != nil {
 		return organizer.Tickets{}, err
 	}
@@ -58,7 +65,7 @@ func printTickets(c *Call, in *organizer.PrintRequest) (organizer.File, error) {
 	if err != nil {
 		return organizer.File{}, err
 	}
-	o, set, err := c.tickets(in.Order, language)
+	o, set, err := c.giveOutTickets(in.Order, language)
 	if err != nil {
 		return organizer.File{}, err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -19,25 +20,10 @@ import (
 
 func init() {
 	handle(organizer.ListUsers, func(c *Call, in *organizer.ListRequest) (list organizer.UserList, err error) {
-		list.Items, list.Paging, err = pageOf(listOf(c.users(false)), in.Cursor, in.Limit, addressCursor, addressOf)
+		list.Items, list.Paging, err = pageOf(listOf(c.users()), in.Cursor, in.Limit, addressCursor, addressOf)
 		return list, err
 	})
-	handle(organizer.PutUser, func(c *Call, in *organizer.UserRequest) (holdfast.User, error) {
-		u := holdfast.User{Organization: c.User.Organization, Mail: strings.ToLower(in.Mail), Role: in.Role}
-		if apikey.Is(u.Mail) {
-			return u, apierror.Invalid("mail", "this is an API key: revoke it, and create another")
-		}
-		if u.Role == holdfast.NoRole {
-			return u, apierror.Invalid("role", "it is missing; nothing was changed")
-		}
-		if err := c.keepAnOwner(u); err != nil {
-			return u, err
-		}
-		if err := c.limitLinks(u.Mail); err != nil {
-			return u, err
-		}
-		return u, conn.Of(c.Client).SubmitToDirectory(c, &command.PutUser{User: u})
-	})
+	handle(organizer.PutUser, putUser)
 	handle(organizer.RemoveUser, func(c *Call, in *organizer.UserRef) (organizer.None, error) {
 		if err := c.keepAnOwner(holdfast.User{Mail: strings.ToLower(in.Mail)}); err != nil {
 			return organizer.None{}, err
@@ -46,14 +32,44 @@ func init() {
 	})
 	handle(organizer.CreateAPIKey, createAPIKey)
 	handle(organizer.ListAPIKeys, func(c *Call, in *organizer.ListRequest) (organizer.APIKeyList, error) {
-		users, paging, err := pageOf(listOf(c.users(true)), in.Cursor, in.Limit, addressCursor, addressOf)
+		users, paging, err := pageOf(listOf(c.keys()), in.Cursor, in.Limit, addressCursor,
+			func(key organization.Member) string { return addressOf(key.User) })
 		list := organizer.APIKeyList{Items: []organizer.APIKey{}, Paging: paging}
 		for _, u := range users {
-			list.Items = append(list.Items, keyOf(u))
+			list.Items = append(list.Items, c.keyOf(u))
 		}
 		return list, err
 	})
 	handle(organizer.RevokeAPIKey, revokeAPIKey)
+}
+
+func putUser(c *Call, in *organizer.UserRequest) (out organizer.UserChange, _ error) {
+	u := holdfast.User{Organization: c.User.Organization, Mail: strings.ToLower(in.Mail), Role: in.Role}
+	out.User = u
+	if apikey.Is(u.Mail) {
+		return out, apierror.Invalid("mail", "this is an API key: revoke it, and create another")
+	}
+	if u.Role == holdfast.NoRole {
+		return out, apierror.Invalid("role", "it is missing; nothing was changed")
+	}
+	if err := c.keepAnOwner(u); err != nil {
+		return out, err
+	}
+	if err := c.limitLinks(u.Mail); err != nil {
+		return out, err
+	}
+	users, err := c.users()
+	if err != nil {
+		return out, err
+	}
+	isMember := slices.ContainsFunc(users, func(other holdfast.User) bool { return other.Mail == u.Mail })
+	isOperator := c.User.Role == holdfast.NoRole
+	if isMember || isOperator || !organization.IsPerson(u.Mail) {
+		return out, conn.Of(c.Client).SubmitToDirectory(c, &command.PutUser{User: u})
+	}
+	invitation, err := invite(c, &organizer.InvitationRequest{Mail: u.Mail, Role: u.Role})
+	out.Invitation = &invitation
+	return out, err
 }
 
 // removeUser removes a person or a key. Each node refuses the user's calls as soon as its replica of the directory has the
@@ -68,7 +84,7 @@ func (c *Call) keepAnOwner(changed holdfast.User) error {
 	if changed.Role == holdfast.RoleOwner || c.User.Role == holdfast.NoRole {
 		return nil
 	}
-	users, err := c.users(false)
+	users, err := c.users()
 	owners := slices.DeleteFunc(users, func(u holdfast.User) bool { return u.Role != holdfast.RoleOwner })
 	if len(owners) == 1 && owners[0].Mail == changed.Mail {
 		return apierror.Invalid("mail", "this is the last owner; nothing was changed: make someone else an owner first")
@@ -85,7 +101,7 @@ func (c *Call) limitLinks(address string) error {
 	if event == 0 {
 		return nil
 	}
-	users, err := c.users(false)
+	users, err := c.users()
 	others := slices.DeleteFunc(users, func(u holdfast.User) bool {
 		return u.Mail == address || staff.ParseReadOnlyLink(u.Mail).Event != event
 	})
@@ -98,18 +114,38 @@ func (c *Call) limitLinks(address string) error {
 // addressOf is a user's cursor. It has the organization, because an operator may list the users of all.
 func addressOf(u holdfast.User) string { return u.Organization + " " + u.Mail }
 
-func keyOf(u holdfast.User) organizer.APIKey {
+func (c *Call) keyOf(u organization.Member) organizer.APIKey {
 	name, fingerprint, _ := apikey.Describe(u.Mail)
-	return organizer.APIKey{Name: name, Role: u.Role, Fingerprint: fingerprint}
+	return organizer.APIKey{Name: name, Role: u.Role, Fingerprint: fingerprint, MadeBy: c.authorLabel(u.Maker),
+		MadeAt: holdfast.WallTime(u.SinceMs).UTC(), LastUsedAt: holdfast.WallTime(u.UsedMs).UTC()}
 }
 
-// users returns either the API keys or the other users of the caller's organization.
-func (c *Call) users(keys bool) ([]holdfast.User, error) {
-	if keys && c.User.Organization == "" {
+// authorLabel returns the author of a change as the people of the caller's organization should read it.
+func (c *Call) authorLabel(author string) string {
+	return strings.TrimPrefix(apikey.AuthorLabel(author), c.User.Organization+"/")
+}
+
+// author returns the caller as the directory records it, or "" for an operator, whose name only the nodes know.
+func (c *Call) author() string {
+	if c.User.Mail == "" {
+		return ""
+	}
+	return c.User.Organization + "/" + c.User.Mail
+}
+
+// users returns the users of the caller's organization, except its API keys.
+func (c *Call) users() ([]holdfast.User, error) {
+	all, err := conn.AskDirectory(c, c.Client, query.Users, query.UsersRequest{Organization: c.User.Organization})
+	return slices.DeleteFunc(all, func(u holdfast.User) bool { return apikey.Is(u.Mail) }), err
+}
+
+// keys returns the API keys of the caller's organization.
+func (c *Call) keys() ([]organization.Member, error) {
+	if c.User.Organization == "" {
 		return nil, apierror.Invalid("organization", "name one")
 	}
-	all, err := conn.AskDirectory(c, c.Client, query.Users, query.UsersRequest{Organization: c.User.Organization})
-	return slices.DeleteFunc(all, func(u holdfast.User) bool { return apikey.Is(u.Mail) != keys }), err
+	all, err := conn.AskDirectory(c, c.Client, query.Members, query.UsersRequest{Organization: c.User.Organization})
+	return slices.DeleteFunc(all, func(u organization.Member) bool { return !apikey.Is(u.Mail) }), err
 }
 
 func createAPIKey(c *Call, in *organizer.APIKeyRequest) (out organizer.APIKey, err error) {
@@ -132,17 +168,17 @@ func createAPIKey(c *Call, in *organizer.APIKeyRequest) (out organizer.APIKey, e
 	} else if err != nil {
 		return out, err
 	}
-	out = keyOf(user)
+	out = c.keyOf(organization.Member{User: user, Maker: c.author(), SinceMs: c.now().UnixMilli()})
 	out.Key = key
 	return out, nil
 }
 
 func revokeAPIKey(c *Call, in *organizer.APIKeyRef) (none organizer.None, err error) {
-	keys, err := c.users(true)
+	keys, err := c.keys()
 	if err != nil {
 		return none, err
 	}
-	at := slices.IndexFunc(keys, func(u holdfast.User) bool { return keyOf(u).Name == in.Name })
+	at := slices.IndexFunc(keys, func(u organization.Member) bool { return c.keyOf(u).Name == in.Name })
 	if at < 0 {
 		return none, apierror.NotFound("API key")
 	}

@@ -42,14 +42,16 @@ func init() {
 			return organizer.Webhook{}, err
 		}
 		out, err := c.putWebhook(in.Webhook, &in.WebhookSettings, nil)
-		out.Failed = webhookOf(e).Failed
+		before := c.webhookOf(e)
+		out.Failed = before.Failed
+		out.LastUsedAt = before.LastUsedAt
 		return out, err
 	})
 	handleOrganization(organizer.ListWebhooks, func(c *Call, _ *organizer.None) (organizer.WebhookList, error) {
 		all, err := c.webhooks()
 		list := organizer.WebhookList{Items: []organizer.Webhook{}}
 		for _, e := range all {
-			list.Items = append(list.Items, webhookOf(e))
+			list.Items = append(list.Items, c.webhookOf(e))
 		}
 		return list, err
 	})
@@ -100,10 +102,13 @@ func (c *Call) checkWebhooks() ([]organizer.Check, error) {
 		`switch it on under Organization, Webhooks, or write "notify: true" in its file`}}, nil
 }
 
-func webhookOf(e organization.Endpoint) organizer.Webhook {
+func (c *Call) webhookOf(e organization.Endpoint) organizer.Webhook {
 	w := &e.Webhook
-	out := organizer.Webhook{ID: w.ID,
+	out := organizer.Webhook{ID: w.ID, MadeBy: c.authorLabel(e.Maker),
 		WebhookSettings: organizer.WebhookSettings{URL: w.URL, Topics: w.Topics, PersonalData: w.PersonalData}}
+	if len(e.Deliveries) > 0 {
+		out.LastUsedAt = time.UnixMilli(e.Deliveries[0].AtMs).UTC()
+	}
 	for _, d := range e.Deliveries {
 		if !d.Delivered {
 			out.Failed++
@@ -146,7 +151,7 @@ func (c *Call) putWebhook(id string, in *organizer.WebhookSettings, secret organ
 	if err != nil {
 		return none, err
 	}
-	return webhookOf(organization.Endpoint{Webhook: w}), nil
+	return c.webhookOf(organization.Endpoint{Webhook: w, Maker: c.author()}), nil
 }
 
 func redeliver(c *Call, in *organizer.DeliveryRef) (none organizer.Delivery, _ error) {

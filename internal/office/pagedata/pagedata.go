@@ -54,7 +54,8 @@ type Show struct {
 	Dates  []view.Event
 }
 
-// LinkedOrder is an order with the address of the buyer's page, which is empty unless the caller may change the order.
+// LinkedOrder is an order with a short-lived address that only shows the buyer's page. That is empty unless the caller
+// may change the order.
 type LinkedOrder struct {
 	report.Order
 	Page string

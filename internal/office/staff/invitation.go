@@ -1,9 +1,11 @@
 package staff
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -13,45 +15,47 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
-// An invited person signs in like any other, and gets a session without a role, with which to accept. The invitation's
-// mail has a link that signs in for a day. That link goes nowhere else: with it, the inviter would be the invited person
-// in every organization.
+// An invitation is answered in one of two ways. The link in its mail answers that one invitation, and signs nobody in.
+// Or the invited person signs in like any other, and gets a session without a role, which answers all their invitations.
 
 const purposeInvitation = "staff invitation"
 
-// InvitationLink returns the token of the link in an invitation's mail.
-func (s *Service) InvitationLink(mail string) (string, error) {
-	return s.sign(purposeInvitation, identity.StaffTokenLife, signedState{Mail: mail})
+// InvitationLink returns the token of the link in an invitation's mail. expires is that of the invitation.
+func (s *Service) InvitationLink(name, mail string, expires time.Time) (string, error) {
+	return s.sign(purposeInvitation, identity.StaffTokenLife,
+		signedState{Mail: mail, Organization: name, InvitedUntilMs: expires.UnixMilli()})
 }
 
 var (
 	errInvitationLink = apierror.New(http.StatusForbidden, "sign_in_failed",
 		"this link works for one day; to answer the invitation, sign in with the address that it was sent to")
 	errNoInvitation = apierror.New(http.StatusForbidden, "sign_in_failed",
-		"this invitation was answered or withdrawn, or has expired; if you have accepted it, sign in")
+		"this invitation was answered, replaced or withdrawn, or has expired; if you have accepted it, sign in")
 )
 
-// FinishInvitationLink verifies such a token, and returns a session while the address has an open invitation.
-func (s *Service) FinishInvitationLink(ctx context.Context, link string) (Session, error) {
+// InvitationOfLink verifies such a token, and returns its invitation while that is open.
+func (s *Service) InvitationOfLink(ctx context.Context, link string) (none organization.Invitation, _ error) {
 	state, ok := s.verify(purposeInvitation, link)
 	if !ok {
-		return Session{}, errInvitationLink
+		return none, errInvitationLink
 	}
-	if open, err := s.invitationsOf(ctx, state.Mail); err != nil {
-		return Session{}, err
-	} else if len(open) == 0 {
-		return Session{}, errNoInvitation
+	open, err := s.invitationsOf(ctx, state.Mail)
+	at := slices.IndexFunc(open, func(i organization.Invitation) bool {
+		return i.User.Organization == state.Organization && i.ExpiresMs == state.InvitedUntilMs
+	})
+	if err != nil || at < 0 {
+		return none, cmp.Or[error](err, errNoInvitation)
 	}
-	return s.NewSession(ctx, state.Mail)
+	return open[at], nil
 }
 
 // Invitations returns the open invitations of a session's person.
 func (s *Service) Invitations(ctx context.Context, session string) ([]organization.Invitation, error) {
-	state, ok := s.verify(purposeSession, session)
-	if !ok {
-		return nil, errSession
+	mail, _, err := s.openSession(ctx, session)
+	if err != nil {
+		return nil, err
 	}
-	return s.invitationsOf(ctx, state.Mail)
+	return s.invitationsOf(ctx, mail)
 }
 
 func (s *Service) invitationsOf(ctx context.Context, mail string) ([]organization.Invitation, error) {
@@ -70,15 +74,13 @@ func (s *Service) mayEnter(ctx context.Context, mail string, roles int) (bool, e
 	return mail != "" && roles+len(open) > 0, err
 }
 
-// Answer accepts or declines the invitation of a session's person to an organization.
-func (s *Service) Answer(ctx context.Context, session, name string, accept bool) error {
-	open, err := s.Invitations(ctx, session)
-	if err != nil {
-		return err
-	}
+// Answer accepts or declines the invitation to an organization. open is what Invitations or InvitationOfLink has
+// returned.
+func (s *Service) Answer(ctx context.Context, open []organization.Invitation, name string, accept bool) error {
 	at := slices.IndexFunc(open, func(i organization.Invitation) bool { return i.User.Organization == name })
 	if at < 0 {
 		return errNoInvitation
 	}
-	return conn.Of(s.Client).SubmitToDirectory(ctx, &command.AnswerInvitation{Organization: name, Mail: open[at].User.Mail, Accept: accept})
+	return conn.Of(s.Client).SubmitToDirectory(ctx,
+		&command.AnswerInvitation{Organization: name, Mail: open[at].User.Mail, Accept: accept})
 }

@@ -5,14 +5,17 @@
 // session that lasts a working day. For each operation the frontend signs a token in the user's name (see
 // identity.SignUser). Nodes look up the role for each call, so a change of role takes effect at once.
 //
-// Frontends store nothing: the client keeps its own sign-in state, protected by a MAC.
+// Frontends store nothing: the client keeps its own sign-in state, protected by a MAC. The directory remembers the
+// sessions that were signed out of.
 package staff
 
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"slices"
 	"strings"
@@ -24,9 +27,12 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -48,6 +54,7 @@ type Config struct {
 // Service signs in staff. It is safe for concurrent use.
 type Service struct {
 	Config
+	notedKeys *overload.Buckets[string] // empty for an API key whose use was recorded within keyUseInterval
 }
 
 const (
@@ -67,7 +74,9 @@ const (
 	purposeDevice  = "staff device"
 )
 
-func New(c Config) *Service { return &Service{Config: c} }
+func New(c Config) *Service {
+	return &Service{Config: c, notedKeys: overload.NewBuckets[string](1/keyUseInterval.Seconds(), 1)}
+}
 
 var errNotConfigured = apierror.New(http.StatusNotFound, "login_unavailable",
 	"sign-in is not configured on this frontend: use a settlement frontend with --identity, and configure a sign-in provider or a mail server")
@@ -86,6 +95,11 @@ func (s *Service) Available() error {
 type signedState struct {
 	Until int64  `json:"until"` // Unix seconds
 	Mail  string `json:"mail,omitempty"`
+	// Session tells a session from the person's others.
+	Session []byte `json:"session,omitempty"`
+	// Organization and InvitedUntilMs tell an invitation from the person's others, and from one that replaces it.
+	Organization   string `json:"organization,omitempty"`
+	InvitedUntilMs int64  `json:"invited_until_ms,omitempty"`
 	// Device is the identity provider's response at the start of an OAuth device flow.
 	Device json.RawMessage `json:"device,omitempty"`
 }
@@ -122,7 +136,7 @@ type Session struct {
 	Session   string          `json:"session"` // secret; valid for 12 hours
 	ExpiresMs int64           `json:"expires_ms"`
 	Mail      string          `json:"mail"`
-	Roles     []holdfast.User `json:"roles"` // one for each organization
+	Roles     []holdfast.User `json:"roles"` // one for each organization, the oldest first
 }
 
 var errNoRole = apierror.New(http.StatusForbidden, "no_role",
@@ -138,20 +152,61 @@ func (s *Service) NewSession(ctx context.Context, mail string) (Session, error) 
 	if ok, err := s.mayEnter(ctx, mail, len(roles)); !ok || err != nil {
 		return Session{}, cmp.Or[error](err, errNoRole)
 	}
-	session, err := s.sign(purposeSession, sessionLifetime, signedState{Mail: mail})
+	var id [16]byte
+	_, _ = rand.Read(id[:]) // crypto/rand does not fail
+	session, err := s.sign(purposeSession, sessionLifetime, signedState{Mail: mail, Session: id[:]})
 	return Session{Session: session, ExpiresMs: s.Now().Add(sessionLifetime).UnixMilli(), Mail: mail, Roles: roles}, err
 }
 
 var errSession = apierror.New(http.StatusUnauthorized, "session_expired",
 	"you are not signed in any more: sign in again")
 
-// Roles returns the current roles of a session's user, one per organization.
+// Roles returns the current roles of a session's user, one per organization. The oldest comes first.
 func (s *Service) Roles(ctx context.Context, session string) ([]holdfast.User, error) {
-	state, ok := s.verify(purposeSession, session)
+	_, roles, err := s.openSession(ctx, session)
+	return roles, err
+}
+
+// openSession returns the address and the roles of a session that has neither expired nor been signed out of.
+func (s *Service) openSession(ctx context.Context, token string) (mail string, _ []holdfast.User, _ error) {
+	session, ok := s.parseSession(token)
 	if !ok {
-		return nil, errSession
+		return "", nil, errSession
 	}
-	return s.RolesOfAddress(ctx, state.Mail)
+	answer, err := conn.AskDirectory(ctx, s.Client, query.Session, session)
+	if answer.Ended {
+		return "", nil, errSession
+	}
+	return session.Mail, answer.Roles, err
+}
+
+func (s *Service) parseSession(token string) (session organization.Session, ok bool) {
+	state, ok := s.verify(purposeSession, token)
+	if !ok || len(state.Session) != len(session.ID) {
+		return session, false
+	}
+	return organization.Session{Mail: state.Mail, ID: [16]byte(state.Session), UntilMs: state.Until * 1000}, true
+}
+
+// SignOutRequest names the session that ends.
+type SignOutRequest struct {
+	Session string `json:"session"`
+}
+
+// SignOut ends a session and every copy of it, on all frontends. The person's other sessions go on. It succeeds for a
+// session that is not valid, because nothing is left to do.
+func (s *Service) SignOut(ctx context.Context, req *SignOutRequest) (none struct{}, _ error) {
+	switch _, err := s.Roles(ctx, req.Session); {
+	case errors.Is(err, errSession): // a repeat writes nothing into the log
+		return none, nil
+	case err != nil:
+		return none, err
+	}
+	session, ok := s.parseSession(req.Session)
+	if !ok { // it has just expired
+		return none, nil
+	}
+	return none, conn.Of(s.Client).SubmitToDirectory(ctx, &command.EndSession{Session: session})
 }
 
 // RolesOfAddress returns the current roles of a mail address, which the caller has verified.
@@ -180,16 +235,30 @@ var errKey = apierror.New(http.StatusUnauthorized, "key_invalid", "this API key 
 
 // RolesOfToken is like Roles for a session or an API key.
 func (s *Service) RolesOfToken(ctx context.Context, token string) ([]holdfast.User, error) {
-	organization, address, isKey := apikey.Parse(token)
+	name, address, isKey := apikey.Parse(token)
 	if !isKey {
 		return s.Roles(ctx, token)
 	}
 	roles, err := s.RolesOfAddress(ctx, address)
-	roles = slices.DeleteFunc(roles, func(u holdfast.User) bool { return u.Organization != organization })
-	if err == nil && len(roles) == 0 {
-		err = errKey
+	roles = slices.DeleteFunc(roles, func(u holdfast.User) bool { return u.Organization != name })
+	if err != nil || len(roles) == 0 {
+		return nil, cmp.Or[error](err, errKey)
 	}
-	return roles, err
+	s.noteKeyUse(ctx, roles[0])
+	return roles, nil
+}
+
+// keyUseInterval is how often one frontend records that an API key is in use.
+const keyUseInterval = time.Hour
+
+func (s *Service) noteKeyUse(ctx context.Context, key holdfast.User) {
+	if _, due := s.notedKeys.Take(key.Mail); !due {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	// Ignore the error: the request does not depend on it, and the next interval has another try.
+	_ = conn.Of(s.Client).SubmitToDirectory(ctx, &command.NoteKeyUse{Organization: key.Organization, Mail: key.Mail})
 }
 
 // Link returns a sign-in token for a mail address, to be passed to FinishLink. lifetime is how long the token is valid.

@@ -57,10 +57,13 @@ func Is(address string) bool { return addressPattern.MatchString(address) }
 // as it is.
 func Label(address string) string {
 	if name, fingerprint, ok := Describe(address); ok {
-		return "API key " + name + " (" + fingerprint + ")"
+		return LabelOf(name, fingerprint)
 	}
 	return address
 }
+
+// LabelOf is Label for what Describe returns.
+func LabelOf(name, fingerprint string) string { return "API key " + name + " (" + fingerprint + ")" }
 
 // AuthorLabel is Label for the author of a change, which is ORGANIZATION/ADDRESS.
 func AuthorLabel(author string) string {

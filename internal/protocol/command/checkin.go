@@ -44,6 +44,13 @@ type UndoScan struct {
 	Scan   holdfast.ScanID `cbor:"1,keyasint,omitzero"`
 }
 
+// GiveOutTickets records that its author gets the valid codes of an order's tickets, except those that were passed on.
+// The sender makes the codes only after it has succeeded.
+type GiveOutTickets struct {
+	Header `cbor:"-"`
+	Order  holdfast.OrderID `cbor:"1,keyasint,omitzero"`
+}
+
 // appendScan encodes Result.Scan.
 func appendScan(b []byte, s *holdfast.Scan) []byte {
 	b = append(append(b, s.ID[:]...), byte(s.Ticket.Number), byte(s.Verdict), byte(s.Type),
@@ -53,6 +60,7 @@ func appendScan(b []byte, s *holdfast.Scan) []byte {
 	}
 	b = binary.LittleEndian.AppendUint16(b, s.Ticket.Check)
 	b = binary.LittleEndian.AppendUint64(appendString(b, s.Door), uint64(holdfast.WallMs(s.At)))
+	b = appendString(b, s.Author)
 	return binary.LittleEndian.AppendUint64(appendString(b, s.OtherDoor), uint64(holdfast.WallMs(s.OtherAt)))
 }
 
@@ -74,6 +82,7 @@ func (r *reader) scan() *holdfast.Scan {
 	t.Check = r.u16()
 	s.Door = string(r.take(int(r.u8())))
 	s.At = holdfast.WallTime(r.wallMs())
+	s.Author = string(r.take(int(r.u8())))
 	s.OtherDoor = string(r.take(int(r.u8())))
 	s.OtherAt = holdfast.WallTime(r.wallMs())
 	return s

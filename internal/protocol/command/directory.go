@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
 
 // This file has the commands of the directory. They manage the list of events, frontends' keys, the users of
@@ -55,7 +56,9 @@ func (c *PutKey) Validate() error {
 	return validText("frontend", c.Key.Frontend, 1, holdfast.NameBytesMax)
 }
 
-// PutUser adds a user to an organization, or changes the user's role. The role NoRole removes the user.
+// PutUser adds a user to an organization, or changes the user's role. The role NoRole removes the user. Only a
+// program can add a person: a user's command is refused with holdfast.InvitationUnknown. When a user ceases to be an
+// owner, the API keys, read-only links, webhooks and invitations that this user has made end too.
 type PutUser struct {
 	Header `cbor:"-"`
 	User   holdfast.User `cbor:"1,keyasint,omitzero"`
@@ -76,6 +79,27 @@ func (c *PutUser) Validate() error {
 		return malformed("mail", "%q has capital letters", u.Mail)
 	}
 	return inRange("role", u.Role, holdfast.NoRole, holdfast.RoleAuditor)
+}
+
+// NoteKeyUse records that an API key is in use now. Frontends send it rarely, not for each request.
+type NoteKeyUse struct {
+	Header       `cbor:"-"`
+	Organization string `cbor:"1,keyasint,omitzero"`
+	Mail         string `cbor:"2,keyasint,omitzero"` // the address of the key's user
+}
+
+func (c *NoteKeyUse) Validate() error {
+	return (&PutUser{User: holdfast.User{Organization: c.Organization, Mail: c.Mail}}).Validate()
+}
+
+// EndSession signs a person out of one session, on all frontends. It is safe to repeat.
+type EndSession struct {
+	Header  `cbor:"-"`
+	Session organization.Session `cbor:"1,keyasint,omitzero"`
+}
+
+func (c *EndSession) Validate() error {
+	return validText("mail", c.Session.Mail, 1, AuthorBytesMax)
 }
 
 func validOrganization(name string) error {

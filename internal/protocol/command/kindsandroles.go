@@ -84,6 +84,7 @@ var table = [256]row{
 
 	100: define[Scan]("scan", owners|role.BoxOffice|role.CheckIn, priority),
 	101: define[UndoScan]("undo_scan", owners|role.BoxOffice|role.CheckIn, priority|audited),
+	102: define[GiveOutTickets]("give_out_tickets", owners|role.BoxOffice|role.Support, audited),
 	105: define[OfferTicket]("offer_ticket", frontends, 0),
 	106: define[WithdrawOffer]("withdraw_offer", frontends, 0),
 	107: define[AcceptTicket]("accept_ticket", frontends, 0),
@@ -110,6 +111,8 @@ var table = [256]row{
 	69: define[AnswerInvitation]("answer_invitation", settlement, directory|audited),
 	84: define[PutWebhook]("put_webhook", owners, directory|audited),
 	59: define[RecordDelivery]("record_delivery", settlement, directory),
+	52: define[NoteKeyUse]("note_key_use", settlement, directory),
+	53: define[EndSession]("end_session", settlement, directory),
 
 	25: define[MoveEvent]("move_event", role.Operator, long|audited),
 	68: define[ReassignEvent]("reassign_event", role.Operator, directory),

@@ -17,6 +17,8 @@ func OrganizationOf(c Command) string {
 		return c.Spec.Organization
 	case *PutUser:
 		return c.User.Organization
+	case *NoteKeyUse:
+		return c.Organization
 	case *PutOrganization:
 		return c.Organization.Name
 	case *PutProfile:

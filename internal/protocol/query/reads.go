@@ -25,7 +25,7 @@ var (
 	Events       = define[holdfast.EventFilter, holdfast.EventPage]("events", anyone, OfDirectory)
 	EventChanges = define[holdfast.EventListVersion, holdfast.EventChanges]("event_changes", programs, OfDirectory)
 
-	Event   = define[None, view.Event]("event", anyone, 0)
+	Event   = define[None, view.Event]("event", programs|office, 0) // it has the prices
 	Plan    = define[PlanRequest, view.Plan]("plan", role.Operator|role.Owner, Long)
 	Picture = define[None, []byte]("picture", anyone, 0)
 	Seats   = define[None, holdfast.SeatMap]("seats", anyone, FromView)
@@ -130,6 +130,12 @@ var (
 
 	PaymentMode = define[None, holdfast.PaymentMode]("payment_mode", trusted, OfDirectory|NeverStale) // 0: none yet
 	Removals    = define[None, []holdfast.Removal]("removals", programs, OfDirectory)
+)
+
+// The credentials of staff. Members is Users with each user's maker and last use.
+var (
+	Members = define[UsersRequest, []organization.Member]("members", trusted|role.Owner, OfDirectory|NeverStale)
+	Session = define[organization.Session, SessionAnswer]("session", trusted, OfDirectory|NeverStale)
 )
 
 // What an organization's owners have set.

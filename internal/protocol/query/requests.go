@@ -144,6 +144,12 @@ type VisitorRequest struct{ Buyer holdfast.BuyerID }
 // UsersRequest asks for the users that match both fields. An empty field matches all.
 type UsersRequest struct{ Organization, Mail string }
 
+// SessionAnswer says what a staff session may do now.
+type SessionAnswer struct {
+	Ended bool            // the person has signed out of it
+	Roles []holdfast.User // as Users lists them; none if it has ended
+}
+
 // ProfileRequest asks for an organization's profile. An empty name stands for the cluster's only organization, if it
 // has just one.
 type ProfileRequest struct {

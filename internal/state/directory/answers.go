@@ -1,6 +1,9 @@
 package directory
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
@@ -31,13 +34,19 @@ var answers = query.Table(
 		return m.Removals(), nil
 	}),
 
-	query.Answer(query.Users, func(m *Machine, c *query.Call, q query.UsersRequest) (users []holdfast.User, _ error) {
-		for _, u := range m.Users() {
-			if matches(c, q, u) {
-				users = append(users, u)
-			}
+	query.Answer(query.Users, func(m *Machine, c *query.Call, q query.UsersRequest) ([]holdfast.User, error) {
+		return usersOf(m.members(c, q)), nil
+	}),
+
+	query.Answer(query.Members, func(m *Machine, c *query.Call, q query.UsersRequest) ([]organization.Member, error) {
+		return m.members(c, q), nil
+	}),
+
+	query.Answer(query.Session, func(m *Machine, c *query.Call, s organization.Session) (query.SessionAnswer, error) {
+		if s.Mail == "" || m.hasEnded(s) { // the empty address would match all users
+			return query.SessionAnswer{Ended: true}, nil
 		}
-		return users, nil
+		return query.SessionAnswer{Roles: usersOf(m.members(c, query.UsersRequest{Mail: s.Mail}))}, nil
 	}),
 
 	query.Answer(query.Profile, func(m *Machine, c *query.Call, q query.ProfileRequest) (organization.Public, error) {
@@ -84,6 +93,27 @@ var answers = query.Table(
 			return found, nil
 		}),
 )
+
+// members returns the users that match a request, ordered by organization and address. The roles of one address are
+// ordered by age instead. The first is the person's default, so an organization that adds or promotes a person comes last.
+func (m *Machine) members(c *query.Call, q query.UsersRequest) (found []organization.Member) {
+	for _, u := range m.users {
+		if matches(c, q, u.User) {
+			found = append(found, u)
+		}
+	}
+	if q.Mail != "" {
+		slices.SortStableFunc(found, func(a, b organization.Member) int { return cmp.Compare(a.SinceIndex, b.SinceIndex) })
+	}
+	return found
+}
+
+func usersOf(members []organization.Member) (users []holdfast.User) {
+	for _, m := range members {
+		users = append(users, m.User)
+	}
+	return users
+}
 
 func matches(c *query.Call, q query.UsersRequest, u holdfast.User) bool {
 	return c.MaySee(u.Organization) && (q.Organization == "" || q.Organization == u.Organization) &&

@@ -98,6 +98,7 @@ func (m *Machine) Check() []Violation {
 	m.checkCluster(broken)
 	m.checkKeys(broken)
 	m.checkUsers(broken)
+	m.checkSessions(broken)
 	m.checkOrganizations(broken)
 	m.checkRecords(broken)
 	return found

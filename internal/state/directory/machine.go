@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/auditlog"
 	"github.com/holdfast-db/holdfast/internal/state/changelog"
 	"github.com/holdfast-db/holdfast/internal/state/invariant"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
 
 // AllSpecsBytesMax limits the total encoded size of the specs of all unfinished events, because every node keeps them
@@ -61,7 +62,7 @@ type Machine struct {
 
 	assignments []Assignment            // indexed by event id minus 1; shared with views
 	keys        []holdfast.FrontendKey  // sorted by public key; copied on every change
-	users       []holdfast.User         // sorted by organization and mail address; copied on every change
+	users       []organization.Member   // sorted by organization and mail address; copied on every change
 	addedShards [][]command.ShardMember // initial members of each shard created by AddShard; append-only
 	audit       auditlog.Log            // audit log of changes to users and organizations
 
@@ -70,6 +71,7 @@ type Machine struct {
 	records       []*records              // sorted by organization; views copy the slice
 	recordsBytes  int                     // the sum of their sizes
 	cluster       cluster
+	endedSessions []organization.Session // see sessions.go; copied on every change
 
 	// The next five fields are derived from the list of events and their shards (assignments).
 	byName                map[string]holdfast.EventID
@@ -168,7 +170,12 @@ func (m *Machine) execute(cmd []byte, author string) command.Result {
 	case *command.PutKey:
 		return m.putKey(c.Key)
 	case *command.PutUser:
-		return m.putUser(c.User)
+		return m.putUserFor(c.User, author)
+	case *command.NoteKeyUse:
+		m.noteKeyUse(c)
+		return command.Result{Outcome: holdfast.OK}
+	case *command.EndSession:
+		return command.Result{Outcome: m.endSession(c.Session)}
 	case *command.PutProfile:
 		return command.Result{Outcome: m.putProfile(c)}
 	case *command.PutTranslations:
@@ -178,7 +185,7 @@ func (m *Machine) execute(cmd []byte, author string) command.Result {
 	case *command.AnswerInvitation:
 		return command.Result{Outcome: m.answerInvitation(c)}
 	case *command.PutWebhook:
-		return command.Result{Outcome: m.putWebhook(c)}
+		return command.Result{Outcome: m.putWebhook(c, author)}
 	case *command.RecordDelivery:
 		return command.Result{Outcome: m.recordDelivery(c)}
 	case *command.PutOrganization:

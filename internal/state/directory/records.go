@@ -120,9 +120,8 @@ func (m *Machine) putInvitation(c *command.PutInvitation, author string) holdfas
 	if len(r.Invitations) == organization.InvitationsMax {
 		return holdfast.OrganizationFull
 	}
-	// The author may have been cut in the middle of a character, and answers must be UTF-8.
 	r.Invitations = append(r.Invitations,
-		organization.Invitation{User: c.User, ExpiresMs: c.ExpiresMs, Author: strings.ToValidUTF8(author, "")})
+		organization.Invitation{User: c.User, ExpiresMs: c.ExpiresMs, Author: validAuthor(author)})
 	slices.SortFunc(r.Invitations, func(a, b organization.Invitation) int { return compareUsers(a.User, b.User) })
 	return m.store(r)
 }
@@ -135,7 +134,7 @@ func (m *Machine) answerInvitation(c *command.AnswerInvitation) holdfast.Outcome
 		m.dropInvitations(c.Organization, c.Mail)
 		return holdfast.OK
 	case at >= 0 && all[at].ExpiresMs > m.wallMs:
-		return m.putUser(all[at].User).Outcome
+		return m.putUser(all[at].User, all[at].Author).Outcome
 	case m.Role(c.Organization, c.Mail) != holdfast.NoRole: // a repeat
 		return holdfast.OK
 	}
@@ -158,7 +157,7 @@ func (r *records) endpoint(id string) int {
 	return slices.IndexFunc(r.Endpoints, func(e organization.Endpoint) bool { return e.Webhook.ID == id })
 }
 
-func (m *Machine) putWebhook(c *command.PutWebhook) holdfast.Outcome {
+func (m *Machine) putWebhook(c *command.PutWebhook, author string) holdfast.Outcome {
 	r := m.recordsOf(c.Organization)
 	switch at := r.endpoint(c.Webhook.ID); {
 	case c.Webhook.URL == "" && at < 0:
@@ -172,6 +171,7 @@ func (m *Machine) putWebhook(c *command.PutWebhook) holdfast.Outcome {
 	case at >= 0:
 		e := &r.Endpoints[at]
 		e.Webhook = c.Webhook
+		e.Maker = validAuthor(author)
 		if len(c.Secret) > 0 {
 			e.Secret = c.Secret
 		}
@@ -180,7 +180,8 @@ func (m *Machine) putWebhook(c *command.PutWebhook) holdfast.Outcome {
 	case len(r.Endpoints) == organization.WebhooksMax:
 		return holdfast.OrganizationFull
 	default:
-		r.Endpoints = append(r.Endpoints, organization.Endpoint{Webhook: c.Webhook, Secret: c.Secret})
+		r.Endpoints = append(r.Endpoints,
+			organization.Endpoint{Webhook: c.Webhook, Secret: c.Secret, Maker: validAuthor(author)})
 	}
 	return m.store(r)
 }
@@ -238,6 +239,9 @@ func (m *Machine) checkRecords(broken func(rule, format string, args ...any)) {
 		for _, e := range r.Endpoints {
 			err = cmp.Or(err, (&command.PutWebhook{Organization: name, Webhook: e.Webhook}).Validate())
 			fits = fits && len(e.Deliveries) <= organization.DeliveriesMax
+			if !m.isOwnerOrProgram(e.Maker) {
+				broken(ruleRecords, "the webhook %s of %q has outlived its maker %s", e.Webhook.ID, name, e.Maker)
+			}
 		}
 		if err != nil || !fits {
 			broken(ruleRecords, "the records of %q exceed a limit, or are invalid: %v", name, err)

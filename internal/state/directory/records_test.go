@@ -105,7 +105,7 @@ func TestInvitations(t *testing.T) {
 	}
 	d.expect(holdfast.OK, operator, &command.PutUser{User: user("anna", holdfast.NoRole)})
 	answer(holdfast.InvitationUnknown, "acme", "second", true)
-	if want := []holdfast.User{user("accepts", holdfast.RoleSupport)}; !reflect.DeepEqual(d.m.Users(), want) {
+	if want := []holdfast.User{user("accepts", holdfast.RoleSupport)}; !reflect.DeepEqual(usersOf(d.m.Users()), want) {
 		t.Errorf("the users are %+v", d.m.Users())
 	}
 	d.expect(holdfast.OK, operator, &command.PutUser{User: user("accepts", holdfast.NoRole)})

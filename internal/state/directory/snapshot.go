@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/auditlog"
 	"github.com/holdfast-db/holdfast/internal/state/invariant"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
 
 // A snapshot has this layout, with little-endian integers:
@@ -47,7 +48,7 @@ type StateView struct {
 	wallMs      int64
 	assignments []Assignment
 	keys        []holdfast.FrontendKey
-	users       []holdfast.User
+	users       []organization.Member
 	audit       []*auditlog.Record
 	addedShards [][]command.ShardMember
 
@@ -55,6 +56,7 @@ type StateView struct {
 	ticketSalt    [32]byte
 	records       []*records
 	cluster       cluster
+	endedSessions []organization.Session
 }
 
 // StateView returns the current state. It shares the machine's slices, whose elements the machine never modifies in
@@ -75,6 +77,7 @@ func (m *Machine) StateView() *StateView {
 		ticketSalt:    m.ticketSalt,
 		records:       slices.Clone(m.records),
 		cluster:       m.cluster,
+		endedSessions: m.endedSessions,
 	}
 }
 
@@ -127,7 +130,8 @@ func (v *StateView) WriteTo(w io.Writer) (int64, error) {
 	}
 	tables := codec.Append(nil,
 		&snapshotTables{Keys: v.keys, Users: v.users, Audit: v.audit, AddedShards: v.addedShards,
-			Organizations: v.organizations, TicketSalt: v.ticketSalt, Records: v.records, Cluster: v.cluster})
+			Organizations: v.organizations, TicketSalt: v.ticketSalt, Records: v.records, Cluster: v.cluster,
+			EndedSessions: v.endedSessions})
 	b = append(binary.LittleEndian.AppendUint32(b, uint32(len(tables))), tables...)
 	if err := flush(); err != nil {
 		return total, err
@@ -256,7 +260,7 @@ func (m *Machine) restoreAssignment(in *checksumReader) error {
 // snapshotTables is the part of a snapshot that follows the events.
 type snapshotTables struct {
 	Keys        []holdfast.FrontendKey  `cbor:"1,keyasint,omitempty"`
-	Users       []holdfast.User         `cbor:"2,keyasint,omitempty"`
+	Users       []organization.Member   `cbor:"2,keyasint,omitempty"`
 	Audit       []*auditlog.Record      `cbor:"3,keyasint,omitempty"`
 	AddedShards [][]command.ShardMember `cbor:"4,keyasint,omitempty"`
 
@@ -264,11 +268,12 @@ type snapshotTables struct {
 	TicketSalt    [32]byte                `cbor:"21,keyasint,omitzero"`
 	Records       []*records              `cbor:"22,keyasint,omitempty"`
 	Cluster       cluster                 `cbor:"30,keyasint,omitzero"`
+	EndedSessions []organization.Session  `cbor:"40,keyasint,omitempty"`
 }
 
-// tablesBytesMax is more than the tables can take. A key, a user, an organization, a removal and a shard's member each
-// take less than 1 KiB.
-const tablesBytesMax = auditlog.AllBytesMax + AllRecordsBytesMax + holdfast.RemovalsMax<<10 +
+// tablesBytesMax is more than the tables can take. A key, a user, an organization, a removal, an ended session and a
+// shard's member each take less than 1 KiB.
+const tablesBytesMax = auditlog.AllBytesMax + AllRecordsBytesMax + (holdfast.RemovalsMax+endedSessionsMax)<<10 +
 	(holdfast.FrontendKeysMax+holdfast.UsersMax+holdfast.OrganizationsMax+holdfast.ShardsMax*holdfast.MembersMax)<<10
 
 func (m *Machine) restoreTables(in *checksumReader) error {
@@ -296,6 +301,7 @@ func (m *Machine) restoreTables(in *checksumReader) error {
 	m.ticketSalt = tables.TicketSalt
 	m.records = tables.Records
 	m.cluster = tables.Cluster
+	m.endedSessions = tables.EndedSessions
 	for _, r := range m.records {
 		r.bytes = r.size()
 		m.recordsBytes += r.bytes
@@ -306,6 +312,7 @@ func (m *Machine) restoreTables(in *checksumReader) error {
 	broken := func(_, format string, args ...any) { err = cmp.Or(err, damaged(format, args...)) }
 	m.checkKeys(broken)
 	m.checkUsers(broken)
+	m.checkSessions(broken)
 	m.checkOrganizations(broken)
 	m.checkRecords(broken)
 	m.checkShards(broken)

@@ -3,39 +3,138 @@ package directory
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/auditlog"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
 
+// putUserFor is putUser for the author of a PutUser command. A person joins only by accepting an invitation, unless a
+// program adds them.
+func (m *Machine) putUserFor(u holdfast.User, author string) command.Result {
+	isNew := u.Role != holdfast.NoRole && m.Role(u.Organization, u.Mail) == holdfast.NoRole
+	if isNew && organization.IsPerson(u.Mail) && auditlog.OrganizationOf(author) != "" {
+		return command.Result{Outcome: holdfast.InvitationUnknown}
+	}
+	return m.putUser(u, author)
+}
+
 // putUser adds, changes or removes a user.
-func (m *Machine) putUser(u holdfast.User) command.Result {
+func (m *Machine) putUser(u holdfast.User, author string) command.Result {
+	member := organization.Member{User: u, SinceIndex: m.index, SinceMs: m.wallMs}
+	if !organization.IsPerson(u.Mail) {
+		member.Maker = validAuthor(author)
+	}
 	users := slices.Clone(m.users) // copy, because views still read the old slice
-	at, found := slices.BinarySearchFunc(users, u, compareUsers)
+	at, found := m.findUser(u.Organization, u.Mail)
 	switch {
 	case found && u.Role == holdfast.NoRole:
+		m.handOver(users, users[at], author)
 		users = slices.Delete(users, at, at+1)
-	case found:
-		users[at] = u
-	case u.Role == holdfast.NoRole:
+	case found && u.Role != users[at].Role:
+		member.Maker = users[at].Maker // who still knows the secret
+		member.UsedMs = users[at].UsedMs
+		users[at] = member
+	case found, u.Role == holdfast.NoRole:
 	case m.hasKeyNamedLike(u):
 		return command.Result{Outcome: holdfast.NameTaken}
 	case len(users) == holdfast.UsersMax:
 		return command.Result{Outcome: holdfast.UsersFull}
 	default:
-		users = slices.Insert(users, at, u)
+		users = slices.Insert(users, at, member)
 	}
 	m.users = users
+	if found {
+		m.endOrphans(u.Organization, author)
+	}
 	m.dropInvitations(u.Organization, u.Mail)
 	return command.Result{Outcome: holdfast.OK}
+}
+
+// validAuthor returns an author as it is stored. It may have been cut in the middle of a character, and answers must be
+// UTF-8.
+func validAuthor(author string) string { return strings.Clone(strings.ToValidUTF8(author, "")) }
+
+// handOver lets a program replace its own key. If a key is revoked by one that it has made, that successor gets the
+// old key's maker, and becomes the maker of its other keys, links and webhooks. users is a copy of m.users.
+func (m *Machine) handOver(users []organization.Member, old organization.Member, author string) {
+	oldAuthor := old.Organization + "/" + old.Mail
+	successor := slices.IndexFunc(users, func(u organization.Member) bool {
+		return u.Maker == oldAuthor && u.Organization+"/"+u.Mail == author
+	})
+	if successor < 0 || organization.IsPerson(old.Mail) {
+		return
+	}
+	for i := range users {
+		if users[i].Maker == oldAuthor {
+			users[i].Maker = validAuthor(author)
+		}
+	}
+	users[successor].Maker = old.Maker
+	if r := m.recordsOf(old.Organization); len(r.Endpoints) > 0 {
+		r.Endpoints = slices.Clone(r.Endpoints)
+		for i := range r.Endpoints {
+			if r.Endpoints[i].Maker == oldAuthor {
+				r.Endpoints[i].Maker = validAuthor(author)
+			}
+		}
+		m.store(r) // it cannot fail, because the records do not grow
+	}
+}
+
+// endOrphans removes an organization's API keys, read-only links and webhooks whose maker is no longer an owner.
+// Otherwise a removed owner could come back with a key, or go on getting orders. The audit log has each removal under
+// the name of author. The caller has copied m.users.
+func (m *Machine) endOrphans(name, author string) {
+	isOrphan := func(u organization.Member) bool { return u.Organization == name && !m.isOwnerOrProgram(u.Maker) }
+	for { // a removed key may have made others
+		at := slices.IndexFunc(m.users, isOrphan)
+		if at < 0 {
+			break
+		}
+		m.auditConsequence(author, &command.PutUser{User: holdfast.User{Organization: name, Mail: m.users[at].Mail}})
+		m.users = slices.Delete(m.users, at, at+1)
+	}
+	for _, e := range m.recordsOf(name).Endpoints {
+		if !m.isOwnerOrProgram(e.Maker) {
+			removal := &command.PutWebhook{Organization: name, Webhook: organization.Webhook{ID: e.Webhook.ID}}
+			m.auditConsequence(author, removal)
+			m.putWebhook(removal, author) // it cannot fail, because the records do not grow
+		}
+	}
+}
+
+// auditConsequence adds a change that another one brings about to the audit log. Call it before the change is made.
+func (m *Machine) auditConsequence(author string, c command.Command) {
+	if author == "" {
+		return
+	}
+	cmd := command.Encode(c)
+	before, name := m.undoCommand(cmd)
+	m.audit.Add(&auditlog.Record{Index: m.index, WallMs: m.wallMs, Author: author, Outcome: holdfast.OK, Command: cmd,
+		Before: before, Organization: name})
+}
+
+// noteKeyUse does nothing if the key was revoked meanwhile.
+func (m *Machine) noteKeyUse(c *command.NoteKeyUse) {
+	if at, found := m.findUser(c.Organization, c.Mail); found {
+		m.users = slices.Clone(m.users) // copy, because views still read the old slice
+		m.users[at].UsedMs = m.wallMs
+	}
+}
+
+func (m *Machine) findUser(name, mail string) (at int, found bool) {
+	return slices.BinarySearchFunc(m.users, holdfast.User{Organization: name, Mail: mail},
+		func(a organization.Member, b holdfast.User) int { return compareUsers(a.User, b) })
 }
 
 // hasKeyNamedLike reports whether u stands for an API key whose name a key of its organization has.
 func (m *Machine) hasKeyNamedLike(u holdfast.User) bool {
 	name, _, isKey := apikey.Describe(u.Mail)
-	return isKey && slices.ContainsFunc(m.users, func(other holdfast.User) bool {
+	return isKey && slices.ContainsFunc(m.users, func(other organization.Member) bool {
 		if other.Organization != u.Organization {
 			return false
 		}
@@ -54,8 +153,7 @@ func (m *Machine) isOwnerOrProgram(author string) bool {
 
 // Role returns the role that a person has in an organization, or NoRole.
 func (m *Machine) Role(organization, mail string) holdfast.UserRole {
-	user := holdfast.User{Organization: organization, Mail: mail}
-	if at, found := slices.BinarySearchFunc(m.users, user, compareUsers); found {
+	if at, found := m.findUser(organization, mail); found {
 		return m.users[at].Role
 	}
 	return holdfast.NoRole
@@ -92,7 +190,7 @@ func compareUsers(a, b holdfast.User) int {
 }
 
 // Users returns all users, ordered by organization and mail address. The slice is never modified.
-func (m *Machine) Users() []holdfast.User { return m.users }
+func (m *Machine) Users() []organization.Member { return m.users }
 
 // checkUsers verifies the stored users, and calls broken for each violated invariant.
 func (m *Machine) checkUsers(broken func(rule, format string, args ...any)) {
@@ -100,10 +198,13 @@ func (m *Machine) checkUsers(broken func(rule, format string, args ...any)) {
 		broken(ruleLimits, "%d users, at most %d", len(m.users), holdfast.UsersMax)
 	}
 	for i, u := range m.users {
-		if err := (&command.PutUser{User: u}).Validate(); err != nil || u.Role == holdfast.NoRole {
+		if err := (&command.PutUser{User: u.User}).Validate(); err != nil || u.Role == holdfast.NoRole {
 			broken(ruleUsers, "user %+v: %v", u, err)
 		}
-		if i > 0 && compareUsers(m.users[i-1], u) >= 0 {
+		if !m.isOwnerOrProgram(u.Maker) {
+			broken(ruleUsers, "%s of %s has outlived its maker %s", u.Mail, u.Organization, u.Maker)
+		}
+		if i > 0 && compareUsers(m.users[i-1].User, u.User) >= 0 {
 			broken(ruleUsers, "%s of %s is out of order or appears twice", u.Mail, u.Organization)
 		}
 	}

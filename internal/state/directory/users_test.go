@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
 
 func (d *driver) putUser(organization, mail string, role holdfast.UserRole) holdfast.Outcome {
@@ -27,10 +28,10 @@ func TestUsersAreAddedChangedAndRemoved(t *testing.T) {
 		{Organization: "acme", Mail: "a@example.org", Role: holdfast.RoleAuditor},
 		{Organization: "beta", Mail: "a@example.org", Role: holdfast.RoleOwner},
 	}
-	if !slices.Equal(d.m.Users(), want) || len(before) != 3 || before[0].Role != holdfast.RoleViewer {
+	if !slices.Equal(usersOf(d.m.Users()), want) || len(before) != 3 || before[0].Role != holdfast.RoleViewer {
 		t.Errorf("the users are %+v, and an earlier view %+v", d.m.Users(), before)
 	}
-	if got := d.restored().Users(); !slices.Equal(got, want) {
+	if got := d.restored().Users(); !slices.Equal(got, d.m.Users()) {
 		t.Errorf("restored %+v", got)
 	}
 }
@@ -38,14 +39,14 @@ func TestUsersAreAddedChangedAndRemoved(t *testing.T) {
 func TestUsersAreLimited(t *testing.T) {
 	m := New(Config{Shards: 1})
 	for i := range holdfast.UsersMax {
-		m.users = append(m.users, holdfast.User{
+		m.users = append(m.users, organization.Member{User: holdfast.User{
 			Organization: "acme",
 			Mail:         string(rune('a'+i%26)) + "@example.org",
 			Role:         holdfast.RoleViewer,
-		})
+		}})
 	}
 	u := holdfast.User{Organization: "zoo", Mail: "new@example.org", Role: holdfast.RoleViewer}
-	if r := m.putUser(u); r.Outcome != holdfast.UsersFull || len(m.Users()) != holdfast.UsersMax {
+	if r := m.putUser(u, ""); r.Outcome != holdfast.UsersFull || len(m.Users()) != holdfast.UsersMax {
 		t.Errorf("%s, %d users", r.Outcome, len(m.Users()))
 	}
 }
@@ -97,5 +98,16 @@ func TestOrganizationsAndTheFirstSaltAreKept(t *testing.T) {
 	if m := d.restored(); !reflect.DeepEqual(m.Organization("acme"), acme) || m.ticketSalt != [32]byte{1} ||
 		!slices.Equal(m.OrganizationNames(), []string{"acme", "beta"}) {
 		t.Errorf("restored %+v and the salt %x", m.organizations, m.ticketSalt)
+	}
+}
+
+// The operation invites instead. This is the rule for a command that is sent past it.
+func TestAnOwnerAddsNoPerson(t *testing.T) {
+	m := New(Config{Shards: 1})
+	anna := holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner}
+	ben := holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleViewer}
+	m.putUserFor(anna, "operator/root")
+	if r := m.putUserFor(ben, "acme/anna@example.org"); r.Outcome != holdfast.InvitationUnknown || len(m.Users()) != 1 {
+		t.Errorf("%s, and the users are %+v", r.Outcome, m.Users())
 	}
 }

@@ -101,7 +101,30 @@ type Public struct {
 	Translations []Translation `cbor:"6,keyasint,omitempty"` // ordered by Translation.Compare
 }
 
-// Invitation offers a role to the person with a mail address. It has no secret: the person signs in to accept it.
+// Member is a user, with what the directory knows about its role.
+type Member struct {
+	holdfast.User
+	// Maker is the author who has made an API key or a read-only link, as in the audit log. It is empty for a person.
+	Maker string `cbor:"4,keyasint,omitzero"`
+	// SinceIndex and SinceMs say when the user got the current role: the directory's log index, and Unix milliseconds.
+	SinceIndex uint64 `cbor:"5,keyasint,omitzero"`
+	SinceMs    int64  `cbor:"6,keyasint,omitzero"`
+	UsedMs     int64  `cbor:"7,keyasint,omitzero"` // of an API key: see command.NoteKeyUse
+}
+
+// IsPerson reports whether a user's address is that of a person. API keys and read-only links have addresses that
+// cannot get mail (RFC 2606).
+func IsPerson(address string) bool { return !strings.HasSuffix(address, ".invalid") }
+
+// Session names one sign-in of a person.
+type Session struct {
+	Mail    string   `cbor:"1,keyasint,omitzero"`
+	ID      [16]byte `cbor:"2,keyasint,omitzero"` // random
+	UntilMs int64    `cbor:"3,keyasint,omitzero"` // when it expires, in Unix milliseconds
+}
+
+// Invitation offers a role to the person with a mail address. It has no secret: the person answers with the signed
+// link in its mail, or after signing in.
 type Invitation struct {
 	User      holdfast.User `cbor:"1,keyasint,omitzero"`
 	ExpiresMs int64         `cbor:"2,keyasint,omitzero"` // Unix milliseconds
@@ -133,6 +156,7 @@ type Endpoint struct {
 	Webhook    Webhook         `cbor:"1,keyasint,omitzero"`
 	Secret     EncryptedSecret `cbor:"2,keyasint,omitempty"` // signs its requests
 	Deliveries []Delivery      `cbor:"3,keyasint,omitempty"` // the one that was tried last comes first
+	Maker      string          `cbor:"10,keyasint,omitzero"` // who has made it or changed it last, as in the audit log
 }
 
 // Delivery is one message to a webhook, with the result of its last try. It has what is needed to send the message

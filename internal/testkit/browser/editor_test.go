@@ -50,6 +50,14 @@ func (o *organizerTab) invitation() string {
 	return eval[string](o.tab, link+".pathname")
 }
 
+// signInCode waits for the mail with a colleague's sign-in code, and returns the code.
+func (o *organizerTab) signInCode() string {
+	o.t.Helper()
+	const code = `document.body.textContent.match(/[A-Z2-7]{5}-[A-Z2-7]{5}/)`
+	o.openUntil("/dashboard/mail", "the sign-in code", code)
+	return eval[string](o.tab, code+"[0]")
+}
+
 // fill sets inputs. The arguments are pairs of a name and a value.
 func (o *organizerTab) fill(pairs ...string) {
 	o.t.Helper()
@@ -202,6 +210,10 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	sam := &organizerTab{tab: visit(t, site, phone)}
 	sam.open(o.invitation())
 	sam.press("[name=accept]", "You have joined")
+	sam.fill("mail", "sam@example.org")
+	sam.press("main form button", "Ask for a new code")
+	sam.fill("code", o.signInCode())
+	sam.click("main form button")
 	sam.untilText("the colleague sees the show", "main", "3 dates")
 
 	buyer := visit(t, site, phone)

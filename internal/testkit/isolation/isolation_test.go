@@ -519,6 +519,9 @@ func (tr *trial) tryRoutes(own *tenant) {
 		ofEvent := strings.Contains(pattern, "{event}")
 		ofObject := strings.Contains(pattern, "{order}") || strings.Contains(pattern, "{hold}")
 		status, body := try(eve, pattern, v, v)
+		if pattern == "POST /dashboard/signout" {
+			eve = signIn("eve")
+		}
 		tr.lacks(pattern, body, hidden...)
 		if forStaff {
 			tr.lacks(pattern, body, v.spec.Title)

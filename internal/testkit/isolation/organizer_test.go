@@ -332,6 +332,8 @@ func (s *site) manageKeys(owner, rival *organizer.Client) {
 	refused(s, owner, organizer.CreateAPIKey, organizer.APIKeyRequest{Name: "viewer", Role: holdfast.RoleOwner},
 		holdfast.Invalid, "name")
 	refused(s, rival, organizer.RevokeAPIKey, organizer.APIKeyRef{Name: "viewer"}, holdfast.NotFound, "")
+	sam := holdfast.User{Organization: "acme", Mail: "sam@example.org", Role: holdfast.RoleViewer}
+	s.must(conn.Of(s.client).SubmitToDirectory(s.Context(), &command.PutUser{User: sam}))
 	do(s, owner, organizer.PutUser, organizer.UserRequest{Mail: "Sam@example.org", Role: holdfast.RoleSupport})
 	s.equal("the users", do(s, owner, organizer.ListUsers, organizer.ListRequest{}).Items,
 		"[{acme sam@example.org support}]")

@@ -100,6 +100,7 @@ var generators = []generator{
 	{command.KindFor[command.WithdrawOffer](), "tickets", 1, (*driver).withdrawOffer},
 	{command.KindFor[command.AcceptTicket](), "tickets", 5, (*driver).acceptTicket},
 	{command.KindFor[command.RecallTicket](), "tickets", 1, (*driver).recallTicket},
+	{command.KindFor[command.GiveOutTickets](), "tickets", 1, (*driver).giveOutTickets},
 	{command.KindFor[command.ReturnTicket](), "tickets", 6, (*driver).returnTicket},
 	{command.KindFor[command.WithdrawReturn](), "tickets", 2, (*driver).withdrawReturn},
 

@@ -91,6 +91,10 @@ func (d *driver) recallTicket(t *dice, h command.Header, e *modelEvent) command.
 	return &command.RecallTicket{Header: h, Order: order, Ticket: ticket.Number}
 }
 
+func (d *driver) giveOutTickets(t *dice, h command.Header, e *modelEvent) command.Command {
+	return &command.GiveOutTickets{Header: h, Order: d.holdOf(t, e, isOrder).id.Order()}
+}
+
 func (d *driver) returnTicket(t *dice, h command.Header, e *modelEvent) command.Command {
 	order, ticket := d.ticketOf(t, e, isUsable)
 	return &command.ReturnTicket{Header: h, Order: order, Ticket: ticket.Number, Version: ticket.Version}

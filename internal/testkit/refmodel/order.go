@@ -184,6 +184,14 @@ func (m *model) findOrder(e *modelEvent, id holdfast.OrderID) *modelHold {
 
 func (h *modelHold) hasAddress() bool { return h.order.mail != holdfast.MailHash{} }
 
+// giveOutTickets changes only the order's history, which the model does not have.
+func (m *model) giveOutTickets(e *modelEvent, c *command.GiveOutTickets) holdfast.Outcome {
+	if m.findOrder(e, c.Order) == nil {
+		return holdfast.OrderUnknown
+	}
+	return holdfast.OK
+}
+
 func (m *model) mailOrder(e *modelEvent, c *command.MailOrder) holdfast.Outcome {
 	h := m.findOrder(e, c.Order)
 	given := c.MailHash != holdfast.MailHash{}

@@ -75,7 +75,7 @@ const (
 	ForTicketCodes Purpose = "ticket code" // seeds of the keys that sign tickets
 	forAddresses   Purpose = "address"     // encryption of mail addresses in links and cookies
 	forSettlement  Purpose = "fleet"       // MACs of requests to settlement frontends
-	ForMailLinks   Purpose = "mail link"   // MACs of mailed sign-in links
+	ForMailLinks   Purpose = "mail link"   // MACs of mailed sign-in links and codes
 )
 
 // Keys returns the keys for a purpose and an event. event is 0 if the keys are not event-specific.

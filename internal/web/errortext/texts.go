@@ -121,6 +121,14 @@ var texts = map[string]string{
 		"This order was lost in an outage, and its tickets are not valid. What you paid online is refunded in full."),
 	"order_restoring": locale.Message(
 		"The shop is being restored after an outage, and this order is not back yet. Open this link again later."),
+	"staff_link_expired": locale.Message(
+		"This link for staff worked for 15 minutes. Open the order in the dashboard again."),
+	"offer_accepted":        locale.Message("This offer was accepted. The ticket opens with the link in the email that followed."),
+	"visitor_missing":       locale.Message("Please confirm your email address first."),
+	"verification_required": locale.Message("Please confirm your email address first."),
+	"verification_without_mail": locale.Message(
+		"This is possible only in the browser in which the tickets were bought. Otherwise ask the organizer."),
+	"mail_not_of_tickets": locale.Message("Please enter the address to which the tickets were sent."),
 	"not_the_buyer": locale.Message(
 		"The address can be changed only in the browser in which the tickets were bought. " +
 			"Otherwise ask the organizer."),

@@ -202,6 +202,7 @@ var accessTable = map[string]access{
 	"DELETE /api/v1/orders/{order}/tickets/{number}/offer":  onlyWithOrderLink,
 	"POST /api/v1/orders/{order}/tickets/{number}/return":   onlyWithOrderLink,
 	"DELETE /api/v1/orders/{order}/tickets/{number}/return": onlyWithOrderLink,
+	"POST /api/v1/orders/{order}/verification":              onlyWithOrderLink,
 	"POST /api/v1/orders/{order}/accept":                    everybody(refused(401)),
 	"POST /api/v1/orders/{order}/pay": {
 		stranger: refused(401),
@@ -219,6 +220,7 @@ var accessTable = map[string]access{
 	// Staff sign-in routes. They are disabled here because this frontend has no certificate; see package staff.
 	"POST /api/v1/login/device":         everybody(refused(404)),
 	"POST /api/v1/login/device/session": everybody(refused(404)),
+	"POST /api/v1/logout":               everybody(refused(404)),
 	"POST /api/v1/login/mail":           everybody(refused(404)),
 	"POST /api/v1/login/mail/session":   everybody(refused(404)),
 	// Only ordinary visitors are tested here. The tests in package dashboard cover these routes with each staff role.
@@ -280,7 +282,9 @@ var accessTable = map[string]access{
 		signedIn: refused(404),
 		form:     url.Values{"action": {"return"}},
 	},
-	"GET /o/{order}/accept": everybody(refused(401)),
+	"GET /o/{order}/verify":  {stranger: refused(401), other: refused(404), signedIn: refused(404)},
+	"POST /o/{order}/verify": {stranger: refused(401), other: refused(404), signedIn: refused(404), form: noFields},
+	"GET /o/{order}/accept":  everybody(refused(401)),
 	"POST /o/{order}/accept": {
 		stranger: refused(401),
 		other:    refused(401),

@@ -295,11 +295,26 @@ paths:
       responses:
         "200": {description: The file, content: {application/pdf: {}}}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/verification:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/link"}
+    post:
+      operationId: postVerification
+      summary: Mail the code with which tickets are passed on or returned
+      description: >-
+        The visitor who bought the tickets needs no code. Anybody else with the link gets 403 `verification_required` without one.
+        The code works for 30 minutes, for the visitor who asked for it.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Verification"}}}}
+      responses:
+        "204": {description: The mail was sent}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/orders/{order}/tickets/{number}/offer:
     parameters:
       - {$ref: "#/components/parameters/order"}
       - {$ref: "#/components/parameters/number"}
       - {$ref: "#/components/parameters/link"}
+      - {$ref: "#/components/parameters/verification"}
     post:
       operationId: postOffer
       summary: Offer a ticket to a friend
@@ -320,6 +335,7 @@ paths:
       - {$ref: "#/components/parameters/order"}
       - {$ref: "#/components/parameters/number"}
       - {$ref: "#/components/parameters/link"}
+      - {$ref: "#/components/parameters/verification"}
     post:
       operationId: postReturn
       summary: Return a ticket for resale
@@ -405,6 +421,14 @@ paths:
       responses:
         "200": {description: The answer, content: {application/json: {schema: {$ref: "#/components/schemas/StaffSession"}}}}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/logout:
+    post:
+      operationId: logout
+      summary: End a staff session, and every copy of it
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/SignOut"}}}}
+      responses:
+        "200": {description: "Done, also if the session had ended before", content: {application/json: {schema: {type: object}}}}
+        default: {$ref: "#/components/responses/Failure"}
 components:
   securitySchemes:
     visitor:
@@ -415,9 +439,10 @@ components:
   parameters:
     event: {name: event, in: path, required: true, description: an event's name or number, schema: {type: string}}
     hold: {name: hold, in: path, required: true, description: "a hold's id, as hold_ and 32 hex digits", schema: {type: string}}
-    order: {name: order, in: path, required: true, description: "an order's id, as ord_ and 32 hex digits. Below `tickets`, a friend who holds a ticket gives that ticket's id and their own token instead", schema: {type: string}}
+    order: {name: order, in: path, required: true, description: "an order's id, as ord_ and 32 hex digits. Below `tickets` and for `verification`, a friend who holds a ticket gives that ticket's id and their own token instead", schema: {type: string}}
     number: {name: number, in: path, required: true, description: "a ticket's number in its order, from 1", schema: {type: integer}}
     link: {name: t, in: query, description: the token of the order's link, schema: {type: string}}
+    verification: {name: code, in: query, description: the code that `verification` has mailed; the buyer needs none, schema: {type: string}}
     idempotency: {name: Idempotency-Key, in: header, description: names the request for 24 hours; a random text of at most 128 bytes, schema: {type: string, maxLength: 128}}
   responses:
     Failure:
@@ -1024,7 +1049,7 @@ components:
         event_name: {type: string}
         event_title: {type: string}
         sold_at: {type: string, description: 'RFC 3339, in UTC'}
-        url: {type: string, description: 'The page with the tickets. Only the buyer, and roles that may change the order, get it.'}
+        url: {type: string, description: 'The order''s page. The buyer''s link has the tickets. Roles that may change the order get one that works for 15 minutes, and shows the page without codes or forms.'}
         state: {type: string, enum: [capturing, paid, unpaid, refunded, cancelled]}
         disputed: {type: boolean}
         tickets_valid: {type: boolean, description: at least one ticket has the status valid}
@@ -1128,6 +1153,20 @@ components:
       type: object
       required: [state, code]
       description: MailCode completes a sign-in with the mailed code.
+    SignOut:
+      properties:
+        session: {type: string}
+      additionalProperties: false
+      type: object
+      required: [session]
+      description: SignOut names the session that ends.
+    Verification:
+      properties:
+        mail: {type: string, description: the address to which the tickets were sent}
+      additionalProperties: false
+      type: object
+      required: [mail]
+      description: Verification asks for the code with which tickets are passed on or returned.
     StaffSession:
       properties:
         session: {type: string, description: secret; valid for 12 hours}
@@ -1143,7 +1182,7 @@ components:
             type: object
             required: [organization, mail, role]
           type: array
-          description: one for each organization
+          description: one for each organization, the oldest first
       additionalProperties: false
       type: object
       required: [session, expires_ms, mail, roles]

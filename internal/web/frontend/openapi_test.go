@@ -73,6 +73,7 @@ var bodies = []namedBody{
 
 	{"DeviceLogin", staff.DeviceResponse{}}, {"DeviceLoginRequest", staff.DeviceRequest{}},
 	{"MailLoginRequest", staff.MailRequest{}}, {"MailLogin", staff.MailResponse{}}, {"MailCode", staff.CodeRequest{}},
+	{"SignOut", staff.SignOutRequest{}}, {"Verification", orders.VerificationRequest{}},
 	{"StaffSession", staff.Session{}},
 }
 

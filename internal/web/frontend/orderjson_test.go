@@ -126,6 +126,7 @@ func TestTheAPIWebhooksAndBuyersHaveOneOrder(t *testing.T) {
 		}
 	}
 	delete(order, "index") // each read has its own
+	delete(order, "url")
 	for _, row := range []*organizer.Row{organizer.ListOrders.Row, organizer.ListOrderChanges.Row} {
 		if listed := s.call(row, "", nil)["items"]; !isPartOf([]any{order}, listed) {
 			t.Errorf("%s has\n%v\nand the order is\n%v", row.Name, listed, order)
@@ -141,7 +142,7 @@ func TestTheAPIWebhooksAndBuyersHaveOneOrder(t *testing.T) {
 		t.Errorf("the ticket %v is no part of %v", withCode, order["tickets"])
 	}
 
-	link, err := url.Parse(order["url"].(string))
+	link, err := url.Parse(testSecrets.OrderPath(mustOrder(t, id).Event(), mustOrder(t, id), 0))
 	must(t, err)
 	read := func(below string) map[string]any {
 		body := newBrowser(t).api(s.site, "GET", "/api/v1/orders/"+id+below+"?"+link.RawQuery, nil).want(200).body
@@ -151,6 +152,7 @@ func TestTheAPIWebhooksAndBuyersHaveOneOrder(t *testing.T) {
 	}
 	buyers := read("")
 	delete(buyers, "id")
+	delete(buyers, "url")
 	if !isPartOf(buyers, order) {
 		t.Errorf("the buyer's order\n%v\nis no part of\n%v", buyers, order)
 	}

@@ -40,7 +40,7 @@ paths:
     delete:
       operationId: revokeAPIKey
       summary: "Make an API key invalid at once"
-      description: "It makes a key invalid at once. Roles: owner. Command: holdfast api-key revoke."
+      description: "It makes a key invalid at once, with the keys, webhooks and invitations that were made with it. Roles: owner. Command: holdfast api-key revoke."
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}}
       responses:
@@ -376,7 +376,7 @@ paths:
     get:
       operationId: exportEvent
       summary: "Read an event as its file; applying that changes nothing"
-      description: "It returns the event as a file. Applying it changes nothing. For a show or one of its dates, the file has all dates that are still to come. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event export."
+      description: "It returns the event as a file. Applying it changes nothing. For a show or one of its dates, the file has all dates that are still to come. Roles: owner, box-office, support, auditor, viewer. Command: holdfast event export."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
       responses:
@@ -736,8 +736,8 @@ paths:
   /api/v1/organizer/events/{event}/orders/{order}/tickets:
     get:
       operationId: getOrderTickets
-      summary: "Read the codes of an order's valid tickets, and the link to its page"
-      description: "It reads the codes of an order's tickets. A ticket that is not valid, or that the buyer has passed on, is left out. Roles: owner, box-office, support. Command: holdfast order tickets."
+      summary: "Give out the codes of an order's valid tickets, which its history records"
+      description: "It reads the codes of an order's tickets. A ticket that is not valid, or that the buyer has passed on, is left out. The order's history and the audit log record who has read them. Roles: owner, box-office, support. Command: holdfast order tickets."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
@@ -748,7 +748,7 @@ paths:
   /api/v1/organizer/events/{event}/orders/{order}/tickets.pdf:
     get:
       operationId: printOrderTickets
-      summary: "Download an order's valid tickets as a PDF, one to a page"
+      summary: "Download an order's valid tickets as a PDF, one to a page, which its history records"
       description: "It returns the tickets of GetTickets as a PDF. Without any it fails with the code no_valid_ticket. Roles: owner, box-office, support. Command: holdfast order tickets."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -1236,7 +1236,7 @@ paths:
     delete:
       operationId: removeUser
       summary: "Remove a user"
-      description: "It ends a person's access at once. It is safe to repeat. Roles: owner. Command: holdfast user remove."
+      description: "It ends a person's access at once, with the API keys, read-only links, webhooks and invitations that the person has made. It is safe to repeat. Roles: owner. Command: holdfast user remove."
       parameters:
         - {name: mail, in: path, required: true, schema: {type: string}}
       responses:
@@ -1245,13 +1245,13 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     put:
       operationId: putUser
-      summary: "Add a user, or change the role"
-      description: "It adds a user or changes the role. Roles: owner. Command: holdfast user set."
+      summary: "Change a user's role, or invite a new one"
+      description: "It changes a user's role. A person who does not work for the organization yet is invited as by Invite, and has the role after accepting. Only an operator adds a person at once. Roles: owner. Command: holdfast user set."
       parameters:
         - {name: mail, in: path, required: true, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/UserRequest"}}}}
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/User"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/UserChange"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/webhooks:
@@ -1347,10 +1347,13 @@ components:
         name: {type: string}
         role: {type: string, enum: [owner, box-office, check-in, viewer, support, auditor]}
         fingerprint: {type: string, description: tells the key from earlier ones of its name in the audit log}
+        made_by: {type: string, description: 'made_by is an owner''s address, another key, or an operator. The key ends when its maker is no longer an owner.'}
+        made_at: {type: string, format: date-time}
+        last_used_at: {type: string, format: date-time, description: the last use may be up to an hour later}
         key: {type: string, description: the secret; only when the key is created}
       additionalProperties: false
       type: object
-      required: [name, role, fingerprint]
+      required: [name, role, fingerprint, made_by, made_at]
       description: APIKey lets a program act for an organization.
     APIKeyList:
       properties:
@@ -1951,7 +1954,7 @@ components:
         event_name: {type: string}
         event_title: {type: string}
         sold_at: {type: string, description: 'RFC 3339, in UTC'}
-        url: {type: string, description: 'The page with the tickets. Only the buyer, and roles that may change the order, get it.'}
+        url: {type: string, description: 'The order''s page. The buyer''s link has the tickets. Roles that may change the order get one that works for 15 minutes, and shows the page without codes or forms.'}
         state: {type: string, enum: [capturing, paid, unpaid, refunded, cancelled]}
         disputed: {type: boolean}
         tickets_valid: {type: boolean, description: at least one ticket has the status valid}
@@ -2275,7 +2278,7 @@ components:
         event_name: {type: string}
         event_title: {type: string}
         sold_at: {type: string, description: 'RFC 3339, in UTC'}
-        url: {type: string, description: 'The page with the tickets. Only the buyer, and roles that may change the order, get it.'}
+        url: {type: string, description: 'The order''s page. The buyer''s link has the tickets. Roles that may change the order get one that works for 15 minutes, and shows the page without codes or forms.'}
         state: {type: string, enum: [capturing, paid, unpaid, refunded, cancelled]}
         disputed: {type: boolean}
         tickets_valid: {type: boolean, description: at least one ticket has the status valid}
@@ -2774,6 +2777,7 @@ components:
         seat: {type: string}
         price_type: {type: string}
         door: {type: string}
+        author: {type: string, description: 'who has scanned, as in the audit log'}
         out: {type: boolean}
         at: {type: string, format: date-time}
         offline: {type: boolean}
@@ -3003,7 +3007,7 @@ components:
     Tickets:
       properties:
         order: {type: string}
-        url: {type: string, description: the buyer's link}
+        url: {type: string, description: 'as in order: it shows no codes'}
         tickets: {items: {$ref: '#/components/schemas/TicketCode'}, type: array}
       additionalProperties: false
       type: object
@@ -3012,7 +3016,7 @@ components:
     TierCounts:
       properties:
         name: {type: string}
-        price: {$ref: '#/components/schemas/Money'}
+        price: {$ref: '#/components/schemas/Money', description: missing for the role check-in}
         capacity: {type: integer}
         free: {type: integer}
         held: {type: integer}
@@ -3021,7 +3025,7 @@ components:
         blocked: {type: integer}
       additionalProperties: false
       type: object
-      required: [name, price, capacity, free, held, paying, sold, blocked]
+      required: [name, capacity, free, held, paying, sold, blocked]
       description: TierCounts counts the seats of a tier, or the units of an extra.
     Translation:
       properties:
@@ -3055,6 +3059,16 @@ components:
       type: object
       required: [organization, mail, role]
       description: User is a staff member of an organization, as opposed to a buyer.
+    UserChange:
+      properties:
+        organization: {type: string, description: 'the organization''s name, made of a-z, 0-9 and -'}
+        mail: {type: string, description: email address in lower case; identifies the user}
+        role: {type: string, enum: [owner, box-office, check-in, viewer, support, auditor]}
+        invitation: {$ref: '#/components/schemas/Invitation', description: 'if it is set, the person has the role only after accepting'}
+      additionalProperties: false
+      type: object
+      required: [organization, mail, role]
+      description: UserChange is a user with the role that was asked for.
     UserList:
       properties:
         items: {items: {$ref: '#/components/schemas/User'}, type: array}
@@ -3086,11 +3100,13 @@ components:
         url: {type: string, description: 'https, in the public internet'}
         topics: {items: {type: string}, type: array, description: such as paid or refunded; none means all}
         personal_data: {type: boolean, description: 'with the buyer''s name, address and answers'}
+        made_by: {type: string, description: made_by has made it or saved it last. The webhook ends when that person or key is no longer an owner.}
+        last_used_at: {type: string, format: date-time, description: of the latest try to deliver a message}
         failed: {type: integer, description: how many of its kept deliveries have not arrived}
         secret: {type: string, description: 'whsec_…, as in Standard Webhooks; only when the webhook is created'}
       additionalProperties: false
       type: object
-      required: [id, url, failed]
+      required: [id, url, made_by, failed]
       description: 'Webhook gets the changes of orders, from each of the organization''s events whose file has "notify: true".'
     WebhookList:
       properties:

@@ -33,7 +33,8 @@ type handoverShop struct {
 	vault *person.Vault
 	found *mailbox // the mails of /find
 	order holdfast.OrderID
-	link  string // Ann's
+	link  string   // Ann's
+	ann   *browser // in which she has bought
 
 	mu    sync.Mutex
 	mails []mail.Message
@@ -56,13 +57,13 @@ func newHandoverShop(t *testing.T) *handoverShop {
 	must(t, err)
 	w.money.handlers = map[holdfast.EffectKind]settlement.EffectHandler{holdfast.EffectReceipt: receipts.Handle}
 	w.s = g.serve(w.money.payments, withMail(w.found), func(c *Config) { c.Persons = w.vault })
-	w.order = w.buy(bestSeats(2), "ann@example.org")
+	w.ann = newBrowser(t)
+	w.order = w.buy(w.ann, bestSeats(2), "ann@example.org")
 	w.link = testSecrets.OrderPath(g.event.ID, w.order, 0)
 	return w
 }
 
-func (w *handoverShop) buy(seats shop.CreateHoldRequest, address string) holdfast.OrderID {
-	b := newBrowser(w.T)
+func (w *handoverShop) buy(b *browser, seats shop.CreateHoldRequest, address string) holdfast.OrderID {
 	h := b.hold(w.s, seats)
 	w.money.pay(b.checkout(w.s, h, checkouthttp.CheckoutRequest{Mail: address, Name: "Ann Vogel"}).ClientSecret, "pm_card_visa")
 	id := b.confirm(w.s, h).wantPayment("sold").Order
@@ -111,7 +112,7 @@ func (w *handoverShop) tickets(link string) []orders.TicketResponse {
 
 // press posts a form of the page on which a ticket is passed on or returned, and returns the page that follows.
 func (w *handoverShop) press(link, ticket string, fields url.Values) answer {
-	b := newBrowser(w.T)
+	b := w.ann
 	page := below(link, "/tickets/"+ticket)
 	b.form(w.s, page, page, fields).wantRedirect(link)
 	return b.get(w.s, link)
@@ -120,7 +121,7 @@ func (w *handoverShop) press(link, ticket string, fields url.Values) answer {
 func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 	w := newHandoverShop(t)
 	s := w.s
-	b := newBrowser(t)
+	b := w.ann
 	old := w.tickets(w.link)
 	form := html.UnescapeString(b.get(s, w.link).wantText("Pass on or return").find(`href="([^"]*/tickets/2[^"]*)"`))
 	b.form(s, form, form, url.Values{"action": {"offer"}, "mail": {"bob"}}).want(400).wantText("enter an email address")
@@ -177,9 +178,13 @@ func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 	if !slices.Equal(guests, []any{"Ann Vogel", 1, "Bob Baum", 1}) {
 		t.Errorf("guests: %v", guests)
 	}
-	b.api(s, "POST", apiOf(bobs, "/tickets/2/offer"), orders.OfferRequest{Mail: "eve@example.org"}).want(204)
 	b.api(s, "POST", apiOf(bobs, "/tickets/2/offer"), orders.OfferRequest{Mail: "eve@example.org"}).
-		wantError(409, "transfer_pending")
+		wantError(403, "verification_required")
+	b.api(s, "POST", apiOf(bobs, "/verification"), orders.VerificationRequest{Mail: "ann@example.org"}).want(400)
+	b.api(s, "POST", apiOf(bobs, "/verification"), orders.VerificationRequest{Mail: "bob@example.org"}).want(204)
+	offerOfBob := apiOf(bobs, "/tickets/2/offer") + "&code=" + w.found.code()
+	b.api(s, "POST", offerOfBob, orders.OfferRequest{Mail: "eve@example.org"}).want(204)
+	b.api(s, "POST", offerOfBob, orders.OfferRequest{Mail: "eve@example.org"}).wantError(409, "transfer_pending")
 	_, accept = w.mailTo("eve@example.org", "is offered to you")
 	var eves orders.AcceptResponse
 	b.api(s, "POST", apiOf(accept, ""), orders.AcceptRequest{Name: "Eve"}).want(200).into(&eves)
@@ -207,7 +212,7 @@ func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 
 func TestAReturnedTicketIsRefundedWhenItsSeatIsSold(t *testing.T) {
 	w := newHandoverShop(t)
-	b := newBrowser(t)
+	b := w.ann
 	first := w.tickets(w.link)[0]
 	b.get(w.s, below(w.link, "/tickets/1")).wantText("You get", "The organizer keeps €1.50 in fees")
 	w.press(w.link, "1", url.Values{"action": {"return"}}).
@@ -221,7 +226,7 @@ func TestAReturnedTicketIsRefundedWhenItsSeatIsSold(t *testing.T) {
 	held := other.hold(w.s, theSeats(first.Seat.Index))
 	w.press(w.link, "1", url.Values{"action": {"withdraw-return"}}).wantText("Someone is buying this seat")
 	other.api(w.s, "DELETE", "/api/v1/holds/"+held.ID, nil)
-	w.buy(theSeats(first.Seat.Index), "bob@example.org")
+	w.buy(newBrowser(t), theSeats(first.Seat.Index), "bob@example.org")
 	w.mailTo("ann@example.org", "Your refund")
 	var order orders.OrderResponse
 	b.api(w.s, "GET", apiOf(w.link, ""), nil).into(&order)
@@ -229,6 +234,33 @@ func TestAReturnedTicketIsRefundedWhenItsSeatIsSold(t *testing.T) {
 		t.Errorf("refunded %d of a ticket for %d with a fee of 150", order.RefundedMinor+order.OwedMinor, first.Seat.PriceMinor)
 	}
 	b.api(w.s, "DELETE", apiOf(w.link, "/tickets/1/return"), nil).wantError(409, "ticket_not_valid")
+}
+
+// code returns the confirmation code in the latest mail.
+func (m *mailbox) code() string {
+	all := m.all()
+	return regexp.MustCompile(`[A-Z2-7]{5}-[A-Z2-7]{5}`).FindString(all[len(all)-1])
+}
+
+// A buyer on another device has only the link, as anybody with a forwarded mail has.
+func TestAnotherDeviceConfirmsTheAddressBeforeItReturnsATicket(t *testing.T) {
+	w := newHandoverShop(t)
+	s := w.s
+	phone := newBrowser(t)
+	change := below(w.link, "/tickets/1")
+	verify := phone.get(s, change).want(303).header.Get("Location")
+	phone.form(s, verify, change, url.Values{"action": {"return"}}).wantRedirect(verify)
+	phone.form(s, verify, verify, url.Values{"mail": {"mallory@example.org"}}).want(400)
+	if len(w.found.all()) > 0 || !w.tickets(w.link)[0].Valid {
+		t.Fatalf("the link alone has returned the ticket, or sent %q", w.found.all())
+	}
+	phone.form(s, verify, verify, url.Values{"mail": {"Ann@example.org"}}).want(200).wantText("We have sent a code")
+	phone.form(s, verify, verify, url.Values{"action": {"code"}, "code": {"AAAAA-AAAAA"}}).want(400)
+	typed := " " + strings.ToLower(w.found.code())
+	phone.form(s, verify, verify, url.Values{"action": {"code"}, "code": {typed}}).wantRedirect(change)
+	phone.form(s, change, change, url.Values{"action": {"return"}}).wantRedirect(w.link)
+	phone.get(s, w.link).wantText("Returned for resale")
+	phone.get(s, below(w.link, "/tickets/2")).want(200)
 }
 
 func TestUsableTicketsComeFirstAndUsedOnesStay(t *testing.T) {

@@ -34,6 +34,7 @@ const (
 	Tickets
 	AddressChange
 	Invitation
+	Verification
 	transfer
 )
 

@@ -90,9 +90,10 @@ func (m *Mailer) Letter(r *server.Request) mail.Letter {
 	return m.LetterOf(r.LookUpBrand(), r.Language())
 }
 
-// LetterOf returns an empty mail with a brand and a language.
+// LetterOf returns an empty mail with a brand and a language. It is for a link or a code, so replies do not go to the
+// organizer.
 func (m *Mailer) LetterOf(b *brand.Brand, l *locale.Locale) mail.Letter {
-	return mail.Letter{Brand: b, Locale: l, Site: m.cfg.PublicURL}
+	return mail.Letter{Brand: b, Locale: l, Site: m.cfg.PublicURL, HasSecret: true}
 }
 
 // Deliver hands a letter to the mail server. It is for background work; a handler calls Send or SendNow.

@@ -22,7 +22,7 @@ func (s *Service) mailInvitation(ctx context.Context, organization string, i org
 	}
 	b, _ := s.cfg.Brands.Of(ctx, organization) // the mail does not fail without it
 	name := cmp.Or(b.Profile.Name, organization)
-	token, err := s.staff.InvitationLink(i.Mail)
+	token, err := s.staff.InvitationLink(organization, i.Mail, i.ExpiresAt)
 	letter := s.cfg.Mailer.LetterOf(b, locale.English) // like the dashboard
 	letter.Subject = "You are invited to work for " + name
 	letter.Paragraphs = []string{
@@ -33,7 +33,7 @@ func (s *Service) mailInvitation(ctx context.Context, organization string, i org
 	letter.Buttons = []brand.Link{
 		{Text: "See the invitation", URL: s.cfg.PublicURL + dashboard.Path + "/invitations/" + token},
 	}
-	letter.Footnote = "The link signs you in, so please do not pass it on. If you did not expect this mail, ignore it."
+	letter.Footnote = "The link answers this invitation, once. If you did not expect this mail, ignore it."
 	if err == nil {
 		err = s.cfg.Mailer.Send(ctx, i.Mail, letter)
 	}

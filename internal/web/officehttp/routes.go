@@ -13,6 +13,7 @@ func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("POST /api/v1/login/device/session", overload.Staff, loginStep(s, (*staff.Service).FinishDevice))
 	routes.Add("POST /api/v1/login/mail", overload.Staff, loginStep(s, (*staff.Service).BeginMail))
 	routes.Add("POST /api/v1/login/mail/session", overload.Staff, loginStep(s, (*staff.Service).FinishMail))
+	routes.Add("POST /api/v1/logout", overload.Staff, loginStep(s, (*staff.Service).SignOut))
 
 	routes.Add("GET /dashboard/", overload.Staff, s.serveDashboard)
 	routes.Add("POST /dashboard/", overload.Staff, s.serveDashboard)

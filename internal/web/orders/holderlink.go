@@ -3,6 +3,7 @@ package orders
 import (
 	"errors"
 	"net/http"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
@@ -55,7 +56,14 @@ func (l offerLink) ticket() holdfast.Ticket { return l.order.Tickets[l.transfer.
 var errOfferEnded = apierror.New(http.StatusGone, holdfast.TransferEnded.String(),
 	"this offer was withdrawn or has expired; ask the sender for a new one").WithSubcode("offer_ended")
 
-// withOffer wraps a handler of the link that AcceptPath makes. The offer is open, or was accepted.
+// acceptedLinkLife is how long the link of an accepted offer still leads to the ticket, for a friend who has missed the
+// answer. Afterwards only the link in the ticket's own mail does.
+const acceptedLinkLife = 10 * time.Minute
+
+var errOfferAccepted = apierror.New(http.StatusGone, holdfast.TransferEnded.String(),
+	"this offer was accepted; the ticket opens with the link in the mail that followed").WithSubcode("offer_accepted")
+
+// withOffer wraps a handler of the link that AcceptPath makes. The offer is open, or was just accepted.
 func (s *Service) withOffer(next func(*server.Request, offerLink) error) server.Handler {
 	return func(r *server.Request) error {
 		id, err := holdfast.ParseOrderID(r.PathValue("order"))
@@ -71,8 +79,11 @@ func (s *Service) withOffer(next func(*server.Request, offerLink) error) server.
 			return err
 		}
 		link.transfer, _ = link.order.Transfer(transfer)
-		if link.transfer.AcceptedAt.IsZero() && !link.transfer.IsOpen(s.cfg.Now()) {
+		switch accepted := link.transfer.AcceptedAt; {
+		case accepted.IsZero() && !link.transfer.IsOpen(s.cfg.Now()):
 			return errOfferEnded
+		case !accepted.IsZero() && s.cfg.Now().Sub(accepted) > acceptedLinkLife:
+			return errOfferAccepted
 		}
 		return next(r, link)
 	}

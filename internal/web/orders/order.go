@@ -125,10 +125,11 @@ func (s *Service) isBuyerOf(r *server.Request, o *holdfast.Order) bool {
 			bytes.Equal(s.cfg.Secret.OpenCookie("corrected", r.CookieValue(cookieCorrected)), correction(o)))
 }
 
-func (s *Service) getOrder(r *server.Request, order holdfast.Order) error {
+func (s *Service) getOrder(r *server.Request, link ticketLink) error {
+	order := link.order
 	event := r.Event.Settings()
 	out := OrderResponse{ID: order.ID.String(), OrderBasics: orderjson.Basics(&order, &event.Spec, event.Layout)}
-	out.URL = s.URL(order.ID, s.LinkToken(r, order))
+	out.URL = s.URL(order.ID, link.token)
 	for _, t := range order.Tickets {
 		out.Tickets = append(out.Tickets, orderjson.Ticket(&order, t, &event.Spec, event.Layout))
 	}

@@ -21,7 +21,8 @@ var pageOrderStates = map[holdfast.OrderState]page.OrderState{
 	holdfast.OrderCancelled: page.OrderCancelled,
 }
 
-func (s *Service) orderPage(r *server.Request, order holdfast.Order) error {
+func (s *Service) orderPage(r *server.Request, link ticketLink) error {
+	order := link.order
 	p := r.NewPage()
 	summary := ordersummary.New(order, p.View.Event.Spec, p.View.Event.Layout)
 	v := page.OrderView{
@@ -55,24 +56,36 @@ func (s *Service) orderPage(r *server.Request, order holdfast.Order) error {
 	if order.Disputed {
 		v.State = page.OrderDisputed
 	}
-	if h, err := s.cfg.Checkout.HoldOfUnpaidOrder(r.Context(), r.Event, order); err == nil {
-		v.PayAgain = &page.Link{
-			Text: p.Locale.Text("Pay again"),
-			URL:  PayAgainPath(order.ID, s.LinkToken(r, order)),
-		}
-		v.PayAgainRemainingMs = h.Remaining.Milliseconds()
-	}
-	v.Receipts = receiptLinks(order, s.LinkToken(r, order), p.Locale)
-	v.Return, v.ReturnUntil = s.returnForm(p, order)
-	if s.canMailTickets() {
-		v.MailAgain = mailOrderPath(order.ID, s.LinkToken(r, order))
-		v.MayChangeMail = s.isBuyerOf(r, &order)
+	v.ForStaff = link.ofStaff
+	if !link.ofStaff {
+		s.addBuyersActions(p, link, &v)
 	}
 	var err error
-	if v.TicketList, err = s.ticketList(p, s.buyersLink(r, order)); err != nil {
+	if v.TicketList, err = s.ticketList(p, link); err != nil {
 		return err
 	}
 	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Order(w, v) })
+}
+
+// addBuyersActions adds the forms and downloads of an order's page.
+func (s *Service) addBuyersActions(p *server.PageRequest, link ticketLink, v *page.OrderView) {
+	order := link.order
+	if h, err := s.cfg.Checkout.HoldOfUnpaidOrder(p.Context(), p.Event, order); err == nil {
+		v.PayAgain = &page.Link{
+			Text: p.Locale.Text("Pay again"),
+			URL:  PayAgainPath(order.ID, link.token),
+		}
+		v.PayAgainRemainingMs = h.Remaining.Milliseconds()
+	}
+	v.Receipts = receiptLinks(order, link.token, p.Locale)
+	v.Return, v.ReturnUntil = s.returnForm(p, link)
+	if v.Return != "" && !s.mayChange(p.Request, link) {
+		v.Verify = link.verifyPath(0)
+	}
+	if s.canMailTickets() {
+		v.MailAgain = mailOrderPath(order.ID, link.token)
+		v.MayChangeMail = s.isBuyerOf(p.Request, &order)
+	}
 }
 
 // promisedRefunds returns the amount that the buyer has received back or will receive automatically. It excludes money

@@ -6,13 +6,13 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
-	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
 // returnForm returns the URL of the form for returning the tickets of a postponed event, and the deadline for doing so.
 // Both are empty if the order cannot be returned.
-func (s *Service) returnForm(p *server.PageRequest, o holdfast.Order) (action, deadline string) {
+func (s *Service) returnForm(p *server.PageRequest, link ticketLink) (action, deadline string) {
+	o := link.order
 	spec := &p.View.Event.Spec
 	summary := ordersummary.New(o, *spec, p.View.Event.Layout)
 	returnable := func(t holdfast.Ticket) bool {
@@ -21,16 +21,18 @@ func (s *Service) returnForm(p *server.PageRequest, o holdfast.Order) (action, d
 	if !slices.ContainsFunc(o.Tickets, returnable) || summary.PaidExternally || !s.cfg.Now().Before(o.ReturnUntil) {
 		return "", ""
 	}
-	action = "/o/" + o.ID.String() + "/return?t=" + s.LinkToken(p.Request, o)
-	return action, eventinfo.Date(o.ReturnUntil.UnixMilli(), spec, p.Locale)
+	return link.path("/return"), eventinfo.Date(o.ReturnUntil.UnixMilli(), spec, p.Locale)
 }
 
-func (s *Service) returnOrderForm(r *server.Request, order holdfast.Order) error {
+func (s *Service) returnOrderForm(r *server.Request, link ticketLink) error {
 	if err := r.CheckCSRF(); err != nil {
 		return err
 	}
-	if err := s.cfg.Client.ReturnOrder(r.Context(), r.Event.Ref, order.ID); err != nil {
+	if !s.mayChange(r, link) {
+		return r.SeeOther(link.verifyPath(0))
+	}
+	if err := s.cfg.Client.ReturnOrder(r.Context(), r.Event.Ref, link.order.ID); err != nil {
 		r.SetErrorNotice(err)
 	}
-	return r.SeeOther(clustersecret.OrderPagePath(order.ID, s.LinkToken(r, order)))
+	return r.SeeOther(link.path(""))
 }

@@ -8,7 +8,7 @@ import (
 
 // Routes lists the part of the API and the pages that open an order.
 func (s *Service) Routes() (routes server.Routes) {
-	routes.Add("GET /api/v1/orders/{order}", overload.Buyer, s.WithOrder(s.getOrder))
+	routes.Add("GET /api/v1/orders/{order}", overload.Buyer, s.orStaffLink(s.getOrder, s.withBuyersLink(s.getOrder)))
 	routes.Add("GET /api/v1/orders/{order}/tickets", overload.Buyer, s.withTickets(s.getTickets))
 	routes.Add("GET /api/v1/orders/{order}/tickets.pdf", overload.Viewer, s.withTickets(s.ticketsPDF))
 	routes.Add("GET /api/v1/orders/{order}/receipts.pdf", overload.Viewer, s.WithOrder(s.receiptsPDF))
@@ -16,12 +16,15 @@ func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("DELETE /api/v1/orders/{order}/tickets/{number}/offer", overload.Viewer, s.ticketChange(s.withdrawOffer))
 	routes.Add("POST /api/v1/orders/{order}/tickets/{number}/return", overload.Viewer, s.ticketChange(s.returnTicket))
 	routes.Add("DELETE /api/v1/orders/{order}/tickets/{number}/return", overload.Viewer, s.ticketChange(s.withdrawReturn))
+	routes.Add("POST /api/v1/orders/{order}/verification", overload.Viewer, s.withTickets(s.postVerification))
 	routes.Add("POST /api/v1/orders/{order}/accept", overload.Viewer, s.withOffer(s.postAccept))
 
 	routes.Add("POST "+checkout.SettlementPath+checkout.ActionTickets, overload.Internal, s.signTickets)
-	routes.Add("GET /o/{order}", overload.Buyer, s.withTickets(s.ticketsPage))
-	routes.Add("GET /o/{order}/tickets/{number}", overload.Viewer, s.withHeldTicket(s.changeTicketPage))
-	routes.Add("POST /o/{order}/tickets/{number}", overload.Viewer, s.withHeldTicket(s.changeTicketForm))
+	routes.Add("GET /o/{order}", overload.Buyer, s.orStaffLink(s.orderPage, s.withTickets(s.ticketsPage)))
+	routes.Add("GET /o/{order}/tickets/{number}", overload.Viewer, s.withHeldTicket(s.changeTicketPage, verifyFirst))
+	routes.Add("POST /o/{order}/tickets/{number}", overload.Viewer, s.withHeldTicket(s.changeTicketForm, verifyFirst))
+	routes.Add("GET /o/{order}/verify", overload.Viewer, s.withTickets(s.verifyPage))
+	routes.Add("POST /o/{order}/verify", overload.Viewer, s.withTickets(s.verifyForm))
 	routes.Add("GET /o/{order}/accept", overload.Viewer, s.withOffer(s.acceptPage))
 	routes.Add("POST /o/{order}/accept", overload.Viewer, s.withOffer(s.acceptForm))
 	routes.Add("GET /o/{order}/tickets.pdf", overload.Viewer, s.withTickets(s.ticketsPDF))
@@ -29,7 +32,7 @@ func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("GET /o/{order}/pass", overload.Viewer, s.withTickets(s.walletPass))
 	routes.Add("GET /o/offline.js", overload.Buyer, s.offlineWorker)
 	routes.Add("POST /o/{order}/mail", overload.Buyer, s.WithOrder(s.mailOrderForm))
-	routes.Add("POST /o/{order}/return", overload.Buyer, s.WithOrder(s.returnOrderForm))
+	routes.Add("POST /o/{order}/return", overload.Buyer, s.withBuyersLink(s.returnOrderForm))
 	routes.Add("GET /find", overload.Viewer, server.Page(s.findPage))
 	routes.Add("POST /find", overload.Viewer, server.Form(s.findForm))
 	return routes

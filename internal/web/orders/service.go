@@ -3,6 +3,7 @@
 // lost links again (findorder.go, resend.go).
 //
 // An order opens with the signed link from its mail, which package clustersecret makes, or in the buyer's browser.
+// Passing on and returning need more than the link (verify.go), and the links of staff only show (stafflink.go).
 package orders
 
 import (

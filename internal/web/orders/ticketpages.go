@@ -49,7 +49,7 @@ func (s *Service) ticketList(p *server.PageRequest, link ticketLink) (page.Ticke
 		}
 		if t.Code == "" {
 			shown.InvalidReason = capitalize(p.Locale.Text(t.Reason))
-		} else {
+		} else if !link.ofStaff {
 			var svg bytes.Buffer
 			if err := ticket.WriteSVG(&svg, t.Code, t.Name); err != nil {
 				return list, err

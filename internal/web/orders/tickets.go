@@ -34,6 +34,7 @@ type ticketLink struct {
 	token string                // for further links
 	// permanent is true if the request itself had the token, and it does not expire.
 	permanent bool
+	ofStaff   bool // the link only shows: see orStaffLink
 }
 
 // buyersLink returns the link of a request that WithOrder has accepted.
@@ -43,10 +44,15 @@ func (s *Service) buyersLink(r *server.Request, order holdfast.Order) ticketLink
 		permanent: token == r.FormValue("t") && !clustersecret.IsTemporaryToken(token)}
 }
 
+// withBuyersLink is WithOrder for a handler that needs the link.
+func (s *Service) withBuyersLink(next func(*server.Request, ticketLink) error) server.Handler {
+	return s.WithOrder(func(r *server.Request, order holdfast.Order) error { return next(r, s.buyersLink(r, order)) })
+}
+
 // withTickets wraps a handler that gives out tickets: to an order's buyer or, if the path has a ticket's id, to the
 // friend who holds that ticket. A friend may see nothing else of the link's order.
 func (s *Service) withTickets(next func(*server.Request, ticketLink) error) server.Handler {
-	forBuyer := s.WithOrder(func(r *server.Request, order holdfast.Order) error { return next(r, s.buyersLink(r, order)) })
+	forBuyer := s.withBuyersLink(next)
 	return func(r *server.Request) error {
 		id, err := holdfast.ParseTicketID(r.PathValue("order"))
 		if err != nil {

@@ -32,8 +32,9 @@ func (l ticketLink) holds(t holdfast.Ticket) bool {
 var errPassedOn = apierror.New(http.StatusConflict, "passed_on",
 	"this ticket was passed on, and only its new holder can change it")
 
-// withHeldTicket wraps a handler that changes the ticket whose number is in the path.
-func (s *Service) withHeldTicket(next func(*server.Request, heldTicket) error) server.Handler {
+// withHeldTicket wraps a handler that changes the ticket whose number is in the path. If the visitor has only the link,
+// it calls unverified instead.
+func (s *Service) withHeldTicket(next, unverified func(*server.Request, heldTicket) error) server.Handler {
 	return s.withTickets(func(r *server.Request, link ticketLink) error {
 		number, err := strconv.Atoi(r.PathValue("number"))
 		switch {
@@ -42,7 +43,11 @@ func (s *Service) withHeldTicket(next func(*server.Request, heldTicket) error) s
 		case !link.holds(link.order.Tickets[number-1]):
 			return errPassedOn
 		}
-		return next(r, heldTicket{link.order.Tickets[number-1], link})
+		t := heldTicket{link.order.Tickets[number-1], link}
+		if !s.mayChange(r, link) {
+			return unverified(r, t)
+		}
+		return next(r, t)
 	})
 }
 
@@ -150,7 +155,7 @@ func (s *Service) ticketChange(change func(*server.Request, heldTicket) error) s
 			return err
 		}
 		return r.NoContent()
-	})
+	}, func(*server.Request, heldTicket) error { return errNotVerified })
 }
 
 func (s *Service) postAccept(r *server.Request, link offerLink) error {

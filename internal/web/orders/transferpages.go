@@ -25,7 +25,7 @@ type ticketChoices struct {
 }
 
 func (s *Service) choicesFor(r *server.Request, link ticketLink, t holdfast.Ticket) (c ticketChoices) {
-	if !link.holds(t) {
+	if !link.holds(t) || link.ofStaff {
 		return c
 	}
 	event := r.Event.Settings()
@@ -201,7 +201,7 @@ func (s *Service) redirectToAccepted(r *server.Request, link offerLink) error {
 // ticketsPage shows an order to its buyer, or one ticket to its holder.
 func (s *Service) ticketsPage(r *server.Request, link ticketLink) error {
 	if link.only == 0 {
-		return s.orderPage(r, link.order)
+		return s.orderPage(r, link)
 	}
 	p := r.NewPage()
 	list, err := s.ticketList(p, link)

@@ -42,6 +42,7 @@ type Pages struct {
 // pageNames lists the pages. Each has a template of the same name.
 var pageNames = []string{
 	"list", "event", "queue", "wish", "seats", "checkout", "expired", "order", "change-ticket", "accept", "holder",
+	"verify",
 	"waitlist", "find", "draw", "confirm", "error",
 }
 

@@ -28,6 +28,17 @@ type ChangeTicketView struct {
 	Refund, Kept holdfast.Money // what the resale gives back, and the fees that it does not
 }
 
+// VerifyView is the page on which a visitor who has only a link proves to hold its tickets: /o/ORDER/verify.
+type VerifyView struct {
+	Frame
+	Event   EventHead
+	Action  string
+	Tickets string // the page from which the visitor came
+	Mail    string // as it was entered
+	Sent    bool   // the code was mailed
+	Errors  map[string]string
+}
+
 // AcceptView is the page on which a friend accepts a ticket: /o/ORDER/accept.
 type AcceptView struct {
 	Frame
@@ -49,6 +60,9 @@ type HolderView struct {
 func (p *Pages) ChangeTicket(w io.Writer, v ChangeTicketView) error {
 	return p.write(w, "change-ticket", &v.Frame, v)
 }
+
+// Verify renders the page that asks for the holder's address, and then for the mailed code.
+func (p *Pages) Verify(w io.Writer, v VerifyView) error { return p.write(w, "verify", &v.Frame, v) }
 
 // Accept renders the page on which a friend accepts a ticket.
 func (p *Pages) Accept(w io.Writer, v AcceptView) error { return p.write(w, "accept", &v.Frame, v) }

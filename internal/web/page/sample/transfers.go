@@ -32,7 +32,15 @@ func transfers() []State {
 		Text: "Pass on",
 		URL:  "/o/evt_7-12-1/tickets/1?t=x",
 	}
+	verify := variants("verify-", (*page.Pages).Verify, func() page.VerifyView {
+		return page.VerifyView{Frame: frame(), Event: Head(), Action: "/o/evt_7-12/verify?t=x", Tickets: "/o/evt_7-12?t=x"}
+	})
 	return []State{
+		verify("address", func(*page.VerifyView) {}),
+		verify("code", func(v *page.VerifyView) {
+			v.Sent = true
+			v.Mail = "ann@example.org"
+		}),
 		change("both", func(*page.ChangeTicketView) {}),
 		change("offered", func(v *page.ChangeTicketView) {
 			v.OfferedUntil = deadline

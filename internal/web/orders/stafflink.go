@@ -1,0 +1,36 @@
+package orders
+
+import (
+	"errors"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// This file opens the links that staff get. Only the routes that are wrapped in orStaffLink know them.
+
+// orStaffLink wraps the handler of an order, and calls show instead if the request has a staff link. show must not call
+// LinkToken, which would make a buyer's link.
+func (s *Service) orStaffLink(show func(*server.Request, ticketLink) error, other server.Handler) server.Handler {
+	return func(r *server.Request) error {
+		id, err := holdfast.ParseOrderID(r.PathValue("order"))
+		if err != nil {
+			return other(r)
+		}
+		link := ticketLink{token: r.FormValue("t"), ofStaff: true}
+		err = s.cfg.Secret.VerifyStaffToken(link.token, id, s.cfg.Now())
+		if errors.Is(err, clustersecret.ErrLinkMissing) {
+			return other(r)
+		} else if err != nil {
+			return err
+		}
+		if r.Event, err = s.cfg.Events.Get(r.Context(), id.Event().String()); err != nil {
+			return err
+		}
+		if link.order, err = s.cfg.Client.GetOrder(r.Context(), r.Event.Ref, id); err != nil {
+			return err
+		}
+		return show(r, link)
+	}
+}

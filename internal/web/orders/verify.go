@@ -1,0 +1,196 @@
+package orders
+
+import (
+	"encoding/binary"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/mailer"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/present"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// This file decides who may pass on or return the tickets of a link. The link is not enough, because mails are
+// forwarded. It also takes the browser in which they were bought, or a code that is mailed to their holder.
+//
+// The code works only for the visitor who asked for it, so forwarding that mail gives nothing away either. The visitor
+// types the address, because an edge frontend may not read it.
+
+// cookieCode names the cookie that keeps a code, so that it is typed once.
+const cookieCode = "hf_verified"
+
+var (
+	errNotVerified = apierror.New(http.StatusForbidden, "verification_required",
+		"the link alone cannot pass on or return tickets; nothing was changed: use the browser or the secret with "+
+			"which they were bought, or ask for a code by mail")
+	errOtherAddress = apierror.InvalidInput("mail", "mail_not_of_tickets",
+		"these tickets were not sent to this address")
+	errNoCodesWithoutMail = apierror.New(http.StatusForbidden, "verification_required",
+		"this shop sends no mail; use the browser in which the tickets were bought, or ask the organizer").
+		WithSubcode("verification_without_mail")
+)
+
+// mayChange reports whether the visitor has proved to hold the tickets of a link.
+func (s *Service) mayChange(r *server.Request, link ticketLink) bool {
+	return link.only == 0 && s.isBuyerOf(r, &link.order) ||
+		s.isCode(r, link, r.URL.Query().Get("code")) || s.isCode(r, link, r.CookieValue(cookieCode))
+}
+
+func (s *Service) isCode(r *server.Request, link ticketLink, code string) bool {
+	return r.Visitor.HasSecret && s.cfg.Secret.IsVerificationCode(code, codeSubject(r, link), s.cfg.Now())
+}
+
+// codeSubject ties a code to the visitor, and to the order's present address or the ticket's present holder.
+func codeSubject(r *server.Request, link ticketLink) []byte {
+	subject := slices.Concat(r.Visitor.Secret[:], link.order.ID[:])
+	if link.only == 0 {
+		return binary.LittleEndian.AppendUint16(subject, link.order.TicketVersion)
+	}
+	return append(subject, link.order.Tickets[link.only-1].Holder[:]...)
+}
+
+// mailCode mails a code, if the address is that of the link's holder.
+func (s *Service) mailCode(r *server.Request, link ticketLink, typed string) error {
+	if !s.canMailTickets() {
+		return errNoCodesWithoutMail
+	}
+	address, err := mailer.ParseAddress(typed)
+	if err != nil {
+		return err
+	}
+	if err := s.cfg.Mailer.LimitLinks(r, mailer.Verification, address); err != nil {
+		return err
+	}
+	if matches, err := s.isAddressOf(r, link, address); err != nil {
+		return err
+	} else if !matches {
+		return errOtherAddress
+	}
+	l := r.Language()
+	letter := s.cfg.Mailer.Letter(r)
+	letter.Subject = l.Text("Your confirmation code")
+	letter.Paragraphs = []string{l.Text("Enter this code to pass on or return your tickets. It works for 30 minutes.")}
+	letter.Code = s.cfg.Secret.VerificationCode(codeSubject(r, link), s.cfg.Now())
+	letter.Footnote = l.Text("Do not tell it to anyone. If you did not ask for it, someone else has the link to your tickets.")
+	return s.cfg.Mailer.SendNow(r, address, letter)
+}
+
+// isAddressOf reports whether an address is that of the order or, for a friend's link, that of the friend.
+func (s *Service) isAddressOf(r *server.Request, link ticketLink, address string) (bool, error) {
+	contact := s.cfg.Checkout.MailHash(r.Event.Spec().Organization, address)
+	if contact == (holdfast.MailHash{}) { // it would match all orders without an address
+		return false, nil
+	}
+	list := s.cfg.Client.OrdersOf
+	if link.only != 0 {
+		list = s.cfg.Client.OrdersHeldBy
+	}
+	isHolders := func(t holdfast.Transfer) bool { return t.ID == link.order.Tickets[link.only-1].Holder }
+	for order, err := range list(r.Context(), r.Event.Ref, contact) {
+		if err != nil {
+			return false, err
+		}
+		if order.ID == link.order.ID {
+			return link.only == 0 || slices.ContainsFunc(order.Transfers, isHolders), nil
+		}
+	}
+	return false, nil
+}
+
+// VerificationRequest asks for the code with which tickets are passed on or returned.
+type VerificationRequest struct {
+	Mail string `json:"mail"` // the address to which the tickets were sent
+}
+
+var errVisitorMissing = apierror.New(http.StatusUnauthorized, "identity_required",
+	`a code works only for the visitor who asks for it: send "Authorization: Visitor" with a secret`).
+	WithSubcode("visitor_missing")
+
+func (s *Service) postVerification(r *server.Request, link ticketLink) error {
+	var in VerificationRequest
+	if err := r.ReadJSON(&in); err != nil {
+		return err
+	}
+	if !r.Visitor.HasSecret {
+		return errVisitorMissing
+	}
+	if err := s.mailCode(r, link, in.Mail); err != nil {
+		return err
+	}
+	return r.NoContent()
+}
+
+// verifyPath returns the path of verifyPage. It leads on to the page of a ticket or, with 0, to that of the link.
+func (l ticketLink) verifyPath(number holdfast.TicketNumber) string {
+	return l.path("/verify") + "&ticket=" + strconv.Itoa(int(number))
+}
+
+// verifyFirst sends a visitor who has only the link to verifyPage.
+func verifyFirst(r *server.Request, t heldTicket) error {
+	return r.SeeOther(t.link.verifyPath(t.Number))
+}
+
+// afterVerifying returns the page to which verifyPage leads on.
+func afterVerifying(r *server.Request, link ticketLink) string {
+	if number, err := strconv.ParseUint(r.FormValue("ticket"), 10, 8); err == nil && number != 0 {
+		return link.changePath(holdfast.Ticket{Number: holdfast.TicketNumber(number)})
+	}
+	return link.path("")
+}
+
+func (s *Service) verifyPage(r *server.Request, link ticketLink) error {
+	switch {
+	case s.mayChange(r, link):
+		return r.SeeOther(afterVerifying(r, link))
+	case !s.canMailTickets():
+		return errNoCodesWithoutMail
+	}
+	return s.writeVerify(r, link, page.VerifyView{})
+}
+
+func (s *Service) writeVerify(r *server.Request, link ticketLink, v page.VerifyView) error {
+	p := r.NewPage()
+	v.Frame = p.Frame
+	v.Event = present.EventHead(p)
+	v.Action = p.URL.RequestURI()
+	v.Tickets = link.path("")
+	v.Mail = strings.TrimSpace(p.PostFormValue("mail"))
+	status := http.StatusOK
+	if v.Errors != nil {
+		status = http.StatusBadRequest
+	}
+	return p.Render(status, func(w io.Writer) error { return s.cfg.Pages.Verify(w, v) })
+}
+
+// verifyForm handles both steps: it mails a code to the address, and then takes the code.
+func (s *Service) verifyForm(r *server.Request, link ticketLink) error {
+	if err := r.CheckCSRF(); err != nil {
+		return err
+	}
+	l := r.Language()
+	if r.PostFormValue("action") != "code" {
+		err := s.mailCode(r, link, r.PostFormValue("mail"))
+		if isInvalid(err, "mail") {
+			wrong := map[string]string{"mail": l.Text("Please enter the address to which the tickets were sent.")}
+			return s.writeVerify(r, link, page.VerifyView{Errors: wrong})
+		} else if err != nil {
+			return err
+		}
+		return s.writeVerify(r, link, page.VerifyView{Sent: true})
+	}
+	code := strings.TrimSpace(r.PostFormValue("code"))
+	if !s.isCode(r, link, code) {
+		wrong := map[string]string{"code": l.Text("This code is wrong or too old. Check it, or ask for a new one.")}
+		return s.writeVerify(r, link, page.VerifyView{Sent: true, Errors: wrong})
+	}
+	r.SetCookie(cookieCode, strings.ReplaceAll(code, " ", ""), clustersecret.VerificationLife)
+	s.cfg.Mailer.LinkOpened(r, link.order.ID)
+	return r.SeeOther(afterVerifying(r, link))
+}
