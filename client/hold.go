@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
@@ -67,11 +68,19 @@ func (c *Client) Hold(ctx context.Context, req HoldRequest) (holdfast.Hold, erro
 		return holdfast.Hold{}, conn.WithOp(op, conn.Invalid("buyer", "it is missing: see holdfast.BuyerOf"))
 	}
 	head := conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindHold, req.Buyer, holdfast.HoldID{})
+	var sent *command.Hold
 	result, err := c.submitSelections(ctx, op, req.Event, req.Allocation, req.Selections, req.ByIndex,
 		func(s selected) command.Command {
-			return &command.Hold{Header: head, Buyer: req.Buyer, Allocation: s.allocation, Selections: s.selections,
+			sent = &command.Hold{Header: head, Buyer: req.Buyer, Allocation: s.allocation, Selections: s.selections,
 				Code: req.Code, SpecVersion: s.specVersion}
+			return sent
 		})
+	if refusal, ok := errors.AsType[*holdfast.Refusal](err); ok && sent != nil && refusal.Outcome.HasChoices() {
+		if wish := query.WishChoicesOf(sent); wish != nil {
+			// Ignore the error: the refusal is true without choices.
+			refusal.Choices, _ = conn.Ask(ctx, c, req.Event, query.WishChoices, *wish)
+		}
+	}
 	return c.conn().HoldFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 

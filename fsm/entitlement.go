@@ -26,6 +26,7 @@ type ticketPlan struct {
 	before          []holdfast.SeatIndex     // the hold's units before the command
 	ticketsBefore   uint32
 	skippedTiers    seating.TierSet      // tiers that a wish has found too dear
+	steps           int                  // that the plan's searches have taken: see seating.StepsMax
 	units           []holdfast.SeatIndex // the hold's units after the command
 	types           [holdfast.UnitsPerHoldMax]holdfast.PriceTypeIndex
 	prices          [holdfast.UnitsPerHoldMax]int64 // set by checkPlan, like the fields below
@@ -46,6 +47,7 @@ func (m *Machine) beginPlan(e *event, buyer holdfast.BuyerID, holdSlot, codeSlot
 	p.before = p.before[:0]
 	p.ticketsBefore = 0
 	p.skippedTiers = 0
+	p.steps = 0
 	if holdSlot != 0 {
 		h := m.state.holds.At(holdSlot)
 		p.oldCode = m.accessCodeOf(holdSlot)
@@ -96,18 +98,28 @@ func (m *Machine) planAtAnyPrice(e *event, selections []command.SeatSelection) h
 	p := &m.plan
 	request := seating.Request{Allocation: m.allocationFor(e, p.requested, p.code), Selections: selections,
 		NoOrphans: e.rules.NoOrphans, CurrentUnits: p.before, SkippedTiers: p.skippedTiers,
-		Ordinary: m.allocationFor(e, holdfast.Public, p.code)}
+		Ordinary: m.allocationFor(e, holdfast.Public, p.code), StepsUsed: p.steps}
 	if p.code != 0 && !(m.chooseCodeSeats(e, p.code, &request) && m.codeAllowsSeats(e, request.Selections)) {
 		return holdfast.SeatRestricted
 	}
-	if outcome := m.picker.Pick(&e.units, &request); outcome != holdfast.OK {
+	outcome := m.picker.Pick(&e.units, &request)
+	p.steps = m.picker.StepsUsed
+	if outcome != holdfast.OK {
 		return outcome
 	}
 	p.setUnits(e, m.picker.Units)
+	p.steps += e.checkSteps(len(p.units))
 	if e.priceTypeCount > 1 {
 		m.planPriceTypes(e)
 	}
 	return m.checkPlan(e)
+}
+
+// checkSteps returns what checkPlan costs for this many units, in the steps of seating.StepsMax. It compares each unit
+// with the others and with each price step, and looks for the buyer on each other date.
+func (e *event) checkSteps(units int) int {
+	const lookupSteps = 8
+	return units*(2*units+len(e.spec.Prices.Steps)) + lookupSteps*(1+len(e.otherDates))
 }
 
 // codeAllowsSeats reports whether the plan's code allows the seats that the selections name or, if a new code comes

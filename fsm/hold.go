@@ -83,7 +83,6 @@ func (m *Machine) fillHoldResult(c *command.Hold, outcome holdfast.Outcome) {
 		allocation := m.allocationFor(e, c.Allocation, m.state.accessCodes.Find(e.index, c.Code))
 		m.addSeatConflictsToResult(e,
 			&seating.Request{Allocation: allocation, Selections: c.Selections, NoOrphans: e.rules.NoOrphans}, outcome)
-		m.addChoicesToResult(e, c, outcome)
 	}
 }
 

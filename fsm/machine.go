@@ -134,7 +134,6 @@ type Machine struct {
 	toPrefetch          prefetchList // records to load into the CPU cache for the next commands
 	decoder             command.Decoder
 	picker              seating.Picker       // chooses the seats for a hold
-	choiceSearch        choiceSearch         // looks for what to offer instead of a refused wish
 	plan                ticketPlan           // the tickets that the current command gives to a hold
 	holdSeats           []holdfast.SeatIndex // seats of the hold that is being changed
 	ticketLines         []eventspec.Line     // the bill of the hold that is being sold

@@ -6,6 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // A buyer who has never had a ticket for one date is still offered only what the show's limit leaves.
@@ -24,7 +25,8 @@ func TestNearestChoicesCountTheOtherDates(t *testing.T) {
 		return &command.Hold{Header: second, Buyer: buyerNo(1),
 			Selections: []command.SeatSelection{{Kind: command.SelectWish, Count: count, Wish: &command.Wish{}}}}
 	}
-	choices := s.must(holdfast.BuyerOverLimit, wish(3)).Choices
+	s.must(holdfast.BuyerOverLimit, wish(3))
+	choices, _ := s.m.WishChoices(second.Event, query.WishChoicesOf(wish(3)))
 	if len(choices) != 1 || choices[0].Count != 1 {
 		t.Fatalf("the choices are %+v, want one ticket", choices)
 	}

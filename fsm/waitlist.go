@@ -3,7 +3,6 @@ package fsm
 import (
 	"cmp"
 	"encoding/binary"
-	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -71,10 +70,15 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 		return holdfast.BuyerHasHold
 	case uint32(c.Count) > m.remainingLimit(e, c.Key.Buyer(), b.Tickets):
 		return holdfast.BuyerOverLimit
-	case m.picker.Pick(&e.units, &seating.Request{Selections: selections, NoOrphans: e.rules.NoOrphans}) == holdfast.OK:
+	}
+	picked := m.picker.Pick(&e.units, &seating.Request{Selections: selections, NoOrphans: e.rules.NoOrphans})
+	switch {
+	case picked == holdfast.OK:
 		return holdfast.WaitlistNotNeeded
 	case b.WaitlistSlot == 0 && len(e.waitlist) >= m.limit(holdfast.WaitlistMax):
 		return holdfast.WaitlistFull
+	case picked == holdfast.SearchTooLong: // the entry would end every pass through the waitlist
+		return picked
 	}
 
 	switch {
@@ -187,9 +191,15 @@ func (m *Machine) makeWaitlistOffers() {
 	m.eventsWithOffersDue = m.eventsWithOffersDue[:0]
 }
 
-// unmetSelectionsMax bounds the work of one pass through the waitlist: the pass stops after this many distinct seat
-// requests could not be met. The remaining buyers wait until more seats become free.
-const unmetSelectionsMax = 64
+// These bound the work of one pass through the waitlist. When it stops, the remaining buyers wait until more seats become
+// free.
+const (
+	// unmetSelectionsMax is the number of distinct seat requests that could not be met, after which the pass stops.
+	unmetSelectionsMax = 64
+	// The pass also stops after seating.StepsMax, but each offer that it makes allows offerSteps more. So a pass costs a
+	// constant and a share for each hold, and thousands of released seats still go to the waitlist first.
+	offerSteps = seating.StepsMax / holdfast.UnitsPerHoldMax
+)
 
 // offerUnits goes through the waitlist once. For each entry, it looks for matching free units and offers them to the
 // buyer as a hold. It does nothing unless the sale is open to everyone.
@@ -199,23 +209,28 @@ func (m *Machine) offerUnits(e *event) {
 	}
 	m.unmetSelections = m.unmetSelections[:0]
 	free := e.units.OnSale()[holdfast.Free]
-	for i := 0; i < len(e.waitlist) && len(m.unmetSelections) < unmetSelectionsMax && free > 0; {
-		slot := e.waitlist[i]
-		entry := *m.state.waitlist.At(slot)
-		if e.othersWaitBefore(entry.Position) {
+	steps := 0
+	for i := 0; i < len(e.waitlist) && free > 0; {
+		entry := *m.state.waitlist.At(e.waitlist[i])
+		if len(m.unmetSelections) == unmetSelectionsMax || steps > seating.StepsMax || e.othersWaitBefore(entry.Position) {
 			return
 		}
-		b := m.state.buyers.At(entry.Buyer)
-		skip := slices.ContainsFunc(m.unmetSelections, func(unmet unmetSelection) bool {
-			return unmet.section == entry.Section && unmet.tier == entry.Tier && unmet.count <= entry.Count
-		})
-		m.beginPlan(e, b.ID, 0, 0, holdfast.Public)
-		if skip || b.NewestHold != 0 && !e.rules.ManyOpenHolds ||
-			m.checkTicketCount(e, uint32(entry.Count)) != holdfast.OK {
+		steps += 1 + len(m.unmetSelections)/8
+		if m.isUnmet(&entry) {
 			i++
 			continue
 		}
-		if m.planSelections(e, []command.SeatSelection{entry.selection(e)}) != holdfast.OK {
+		b := m.state.buyers.At(entry.Buyer)
+		p := m.beginPlan(e, b.ID, 0, 0, holdfast.Public)
+		steps += e.checkSteps(0)
+		if b.NewestHold != 0 && !e.rules.ManyOpenHolds || m.checkTicketCount(e, uint32(entry.Count)) != holdfast.OK {
+			i++
+			continue
+		}
+		p.steps = steps
+		outcome := m.planSelections(e, []command.SeatSelection{entry.selection(e)})
+		steps = p.steps
+		if outcome != holdfast.OK {
 			m.unmetSelections = append(m.unmetSelections, unmetSelection{entry.Section, entry.Tier, entry.Count})
 			i++
 			continue
@@ -223,7 +238,18 @@ func (m *Machine) offerUnits(e *event) {
 		m.makeOffer(e, entry.Buyer, entry.Offer)
 		m.removeFromWaitlist(e, entry.Buyer)
 		free -= uint32(entry.Count)
+		steps = max(steps-offerSteps, 0)
 	}
+}
+
+// isUnmet reports whether the current pass has already failed to find the entry's seats, or fewer of them.
+func (m *Machine) isUnmet(entry *waitlistEntry) bool {
+	for _, unmet := range m.unmetSelections {
+		if unmet.section == entry.Section && unmet.tier == entry.Tier && unmet.count <= entry.Count {
+			return true
+		}
+	}
+	return false
 }
 
 // othersWaitBefore reports whether the queue has a position before the given one that is still to be called.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // This file keeps a seat wish to its highest price, and finds the nearest choices for a wish that is refused. Package
@@ -61,10 +62,11 @@ func (p *ticketPlan) dearestTicket(e *event) (tier holdfast.TierIndex, price int
 // one refusal.
 const fewerTicketsMax = 8
 
-// A choiceSearch holds the wish that is being tried. It is part of the Machine, so that a search allocates nothing.
+// A choiceSearch looks for the nearest choices for the buyer of Machine.plan.
 type choiceSearch struct {
-	selection [1]command.SeatSelection
-	wish      command.Wish
+	machine *Machine
+	event   *event
+	found   []holdfast.WishChoice
 }
 
 // looserWish is a refused wish, some of whose conditions are given up.
@@ -75,21 +77,31 @@ type looserWish struct {
 	cheapest bool // instead of the best seats up to PriceMaxMinor, find the cheapest
 }
 
-// addChoicesToResult adds the nearest choices to the refusal of a wish. Each gives up one condition: the sections,
-// sitting together, the price, or the number of tickets. If that yields none, one choice gives up all it must.
-func (m *Machine) addChoicesToResult(e *event, c *command.Hold, outcome holdfast.Outcome) {
-	switch outcome {
-	case holdfast.WishUnmet, holdfast.HoldTooLarge, holdfast.BuyerOverLimit, holdfast.WheelchairLimit,
-		holdfast.CompanionAlone:
-	default:
-		return
+// WishChoices returns the nearest choices to a wish that was refused. Each gives up one condition: the sections, sitting
+// together, the price, or the number of tickets. If that yields none, one choice gives up all it must. All searches together
+// take at most seating.StepsMax, and then it returns what it has found. ok is false if the shard lacks the event.
+//
+// It changes no state, but uses the machine's scratch memory. So no other read may run at the same time.
+func (m *Machine) WishChoices(id holdfast.EventID, q *query.WishChoicesRequest) (_ []holdfast.WishChoice, ok bool) {
+	e := m.event(id)
+	if e == nil {
+		return nil, false
 	}
-	asked := command.WishIn(c.Selections)
-	if asked == nil || !e.validSelections(c.Allocation, c.Selections) {
-		return
+	wish := looserWish{Wish: q.Wish, count: q.Count, adjacent: q.Adjacent}
+	if !e.validSelections(q.Allocation, wish.selections()) {
+		return nil, true
 	}
-	m.beginPlan(e, c.Buyer, 0, m.state.accessCodes.Find(e.index, c.Code), c.Allocation)
-	wish := looserWish{Wish: *asked.Wish, count: asked.Count, adjacent: asked.Adjacent}
+	m.beginPlan(e, q.Buyer, 0, m.state.accessCodes.Find(e.index, q.Code), q.Allocation)
+	search := choiceSearch{machine: m, event: e}
+	search.offerNearest(wish)
+	return search.found, true
+}
+
+func (w *looserWish) selections() []command.SeatSelection {
+	return []command.SeatSelection{{Kind: command.SelectWish, Count: w.count, Adjacent: w.adjacent, Wish: &w.Wish}}
+}
+
+func (s *choiceSearch) offerNearest(wish looserWish) {
 	elsewhere := wish
 	apart := wish
 	dearer := wish
@@ -97,23 +109,23 @@ func (m *Machine) addChoicesToResult(e *event, c *command.Hold, outcome holdfast
 	apart.adjacent = false
 	dearer.cheapest = true
 	if len(wish.Sections) > 0 {
-		m.offer(e, elsewhere)
+		s.offer(elsewhere)
 	}
 	if wish.adjacent {
-		m.offer(e, apart)
+		s.offer(apart)
 	}
 	if wish.PriceMaxMinor > 0 {
-		m.offer(e, dearer)
+		s.offer(dearer)
 	}
-	for fewer := wish; fewer.dropTicket() && !m.offer(e, fewer); {
+	for fewer := wish; fewer.dropTicket() && !s.offer(fewer); {
 	}
-	if len(m.output.result.Choices) > 0 {
+	if len(s.found) > 0 {
 		return
 	}
 	for wish.Sections, wish.cheapest = nil, true; ; {
 		apart = wish
 		apart.adjacent = false
-		if m.offer(e, wish) || wish.adjacent && m.offer(e, apart) || !wish.dropTicket() {
+		if s.offer(wish) || wish.adjacent && s.offer(apart) || !wish.dropTicket() {
 			return
 		}
 	}
@@ -125,25 +137,20 @@ func (w *looserWish) dropTicket() bool {
 	return w.count >= max(w.Wheelchairs, 1)
 }
 
-// offer reports whether the buyer of m.plan could hold the wish now. If so, it adds that choice to the result.
-func (m *Machine) offer(e *event, w looserWish) (found bool) {
-	s := &m.choiceSearch
+// offer reports whether the buyer could hold the wish now. If so, it adds that choice to s.found.
+func (s *choiceSearch) offer(w looserWish) (found bool) {
+	m := s.machine
+	e := s.event
 	p := &m.plan
-	s.wish = w.Wish
 	p.skippedTiers = 0
-	s.selection[0] = command.SeatSelection{
-		Kind:     command.SelectWish,
-		Count:    w.count,
-		Adjacent: w.adjacent,
-		Wish:     &s.wish,
-	}
+	selections := w.selections()
 	priceMax := w.PriceMaxMinor
 	if w.cheapest {
 		priceMax = 0
 	}
 	choice := holdfast.WishChoice{Count: w.count, Wheelchairs: w.Wheelchairs, Adjacent: w.adjacent}
 	// The search for the cheapest lowers the limit until nothing fits. Each round leaves out at least one more tier.
-	for m.planWish(e, s.selection[:], priceMax) == holdfast.OK {
+	for m.planWish(e, selections, priceMax) == holdfast.OK {
 		found = true
 		choice.Section = e.units.Section(p.units[0])
 		if slices.ContainsFunc(p.units, func(u holdfast.SeatIndex) bool {
@@ -156,8 +163,8 @@ func (m *Machine) offer(e *event, w looserWish) (found bool) {
 			break
 		}
 	}
-	if r := &m.output.result; found && !slices.Contains(r.Choices, choice) {
-		r.Choices = append(r.Choices, choice)
+	if found && !slices.Contains(s.found, choice) {
+		s.found = append(s.found, choice)
 	}
 	return found
 }

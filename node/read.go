@@ -23,13 +23,25 @@ import (
 func (n *Node) Read(
 	ctx context.Context, shard holdfast.ShardID, allowStale bool, read func(*fsm.Machine),
 ) (holdfast.LogPosition, error) {
-	return n.read(ctx, shard, allowStale, (*applier).withMachine, func(m machine) bool {
+	return n.read(ctx, shard, allowStale, (*applier).withMachine, ofSales(read))
+}
+
+// ReadAlone is Read for a callback that uses the machine's scratch memory. No other read runs at the same time.
+func (n *Node) ReadAlone(
+	ctx context.Context, shard holdfast.ShardID, allowStale bool, read func(*fsm.Machine),
+) (holdfast.LogPosition, error) {
+	return n.read(ctx, shard, allowStale, (*applier).withMachineExclusive, ofSales(read))
+}
+
+// ofSales adapts a callback for Node.read.
+func ofSales(read func(*fsm.Machine)) func(machine) bool {
+	return func(m machine) bool {
 		sales, ok := m.(salesMachine)
 		if ok {
 			read(sales.Machine)
 		}
 		return ok
-	})
+	}
 }
 
 // ReadDirectory calls read with the state machine of shard 0, which assigns events to shards. The callback must be

@@ -28,6 +28,7 @@ var nodeAnswers = query.Table(
 	query.Answer(query.EventChanges, (*reading).eventChanges),
 	query.Answer(query.Event, (*reading).event),
 	query.Answer(query.Plan, (*reading).plan),
+	query.Answer(query.WishChoices, (*reading).wishChoices),
 	query.Answer(query.Sales, (*reading).sales),
 	query.Answer(query.Takings, (*reading).takings),
 	query.Answer(query.Ledger, (*reading).ledger),
@@ -103,6 +104,17 @@ func (r *reading) plan(c *query.Call, q query.PlanRequest) (p view.Plan, err err
 	}
 	p.Current.PaymentAccounts = r.paymentAccounts(c, &p.Current.Spec)
 	return p, nil
+}
+
+func (r *reading) wishChoices(c *query.Call, q query.WishChoicesRequest) (choices []holdfast.WishChoice, err error) {
+	found := false
+	r.at, err = r.node.ReadAlone(r.ctx, c.Shard, c.Stale, func(m *fsm.Machine) {
+		choices, found = m.WishChoices(c.Event, &q)
+	})
+	if err != nil || !found {
+		return nil, cmp.Or(err, query.NotFound("event", c.Event))
+	}
+	return choices, nil
 }
 
 // sales computes an event's sales figures, at the same log index at which it reads the event and its queue.

@@ -64,6 +64,9 @@ func validRequest(read *query.Row, event holdfast.EventRef) *api.ReadRequest {
 	if period, ok := request.Interface().(*query.PeriodRequest); ok {
 		*period = query.PeriodRequest{Period: "2000"}
 	}
+	if wish, ok := request.Interface().(*query.WishChoicesRequest); ok {
+		*wish = query.WishChoicesRequest{Count: 2}
+	}
 	req := &api.ReadRequest{Read: read.Name, Request: codec.Append(nil, request.Interface())}
 	if !read.Is(query.OfDirectory) {
 		req.Shard = uint32(event.Shard)

@@ -59,7 +59,6 @@ func testRefusals(t *testing.T, w *wire) {
 			Hold:           r.Hold,
 			Unavailable:    r.Unavailable,
 			Alternatives:   r.Alternatives,
-			Choices:        r.Choices,
 			RemainingLimit: int(r.RemainingLimit),
 			RetryAfter:     time.Duration(r.RetryAfterMs) * time.Millisecond,
 			Version:        r.Version,

@@ -185,6 +185,9 @@ const (
 	SoldOut Outcome = 45
 	// WishUnmet: no free seats fit the wish. Refusal.Choices has the nearest things that are available.
 	WishUnmet Outcome = 193
+	// SearchTooLong: the search for seats would take more work than one command may. Only a hall with many thousands of
+	// sections, tiers or aisles gets there. A request for one section, or for specific seats, takes less.
+	SearchTooLong Outcome = 194
 	// SeatOrphaned: the selection would leave a single free seat between taken ones, although other seats are available
 	// that leave no such gap.
 	SeatOrphaned Outcome = 46
@@ -306,10 +309,10 @@ func Outcomes() []Outcome {
 		BeaconInvalid, QueueProofInvalid, QueueEntryUsed, TurnPending, TurnMissed, QueuePaused, SessionsFull,
 		SessionRequired, CodeRequired, CodeInvalid, CodeUsedUp, SelectionInvalid, HoldTooLarge, HoldUnknown,
 		HoldExpired, HoldReleased, HoldNotYours, HoldInPayment, HoldAlreadySold, HoldNotExtendable, BuyerHasHold,
-		BuyerCoolingDown, BuyerOverLimit, WaitlistNotNeeded, WaitlistFull, SeatRestricted, SeatSold, SeatInPayment,
-		SeatHeld, NotEnough, SoldOut, WishUnmet, SeatOrphaned, ExtraUnavailable, WheelchairLimit, CompanionAlone,
-		PriceTypeLimit, AttemptStale, AmountMismatch, PaymentReused, PaymentRequired, PaymentsPaused, AttemptOver,
-		AttemptsExhausted, AmountTooSmall, PromoUnknown, PromoUsedUp, PaymentAccountMismatch, PaymentUnknown,
+		BuyerCoolingDown, BuyerOverLimit, WaitlistNotNeeded, WaitlistFull, SearchTooLong, SeatRestricted, SeatSold,
+		SeatInPayment, SeatHeld, NotEnough, SoldOut, WishUnmet, SeatOrphaned, ExtraUnavailable, WheelchairLimit,
+		CompanionAlone, PriceTypeLimit, AttemptStale, AmountMismatch, PaymentReused, PaymentRequired, PaymentsPaused,
+		AttemptOver, AttemptsExhausted, AmountTooSmall, PromoUnknown, PromoUsedUp, PaymentAccountMismatch, PaymentUnknown,
 		PaymentInUse, InvoiceRefused, OrderUnknown, InvoiceNotOpen, OrderNotPaid, OrderDisputed, DisputeAlreadyWon,
 		SeatNotInOrder, EffectNotFound, RestoreEpochStale, OrderWithoutMail, RefundPending, RefundTooLarge, LedgerFull,
 		ReturnNotAllowed, ScanNotFound, ScanIDReused, ScansFull, TransferEnded, TicketChanged, TransferNotAllowed,
@@ -451,7 +454,9 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"not_enough",
 		"no matching seats are free now, but some may become free; no seats were taken",
 	},
-	SoldOut:   {"sold_out", "no matching seats are left; no seats were taken"},
+	SoldOut: {"sold_out", "no matching seats are left; no seats were taken"},
+	SearchTooLong: {"search_too_long",
+		"the hall has too many parts for this search; no seats were taken: choose a section, or seats on the map"},
 	WishUnmet: {"wish_unmet", "no free seats fit the wish; no seats were taken: choose other seats"},
 	SeatOrphaned: {
 		"seat_orphaned",

@@ -75,6 +75,7 @@ const pinnedOutcomes = `
 32 buyer_over_limit
 84 waitlist_not_needed
 85 waitlist_full
+194 search_too_long
 40 seat_restricted
 41 seat_sold
 42 seat_in_payment

@@ -6,7 +6,7 @@ const (
 	WishChoicesMax  = 4 // choices that a refusal offers
 )
 
-// WishChoice is something close to a refused wish that the buyer could have held at the time of the refusal. It names
+// WishChoice is something close to a refused wish that the buyer could have held just after the refusal. It names
 // no seats, so buyers who are offered the same choice do not compete for the same seats.
 type WishChoice struct {
 	Count       uint8        // tickets, including the wheelchair spaces
@@ -18,3 +18,12 @@ type WishChoice struct {
 
 // PriceMaxMinor returns the highest price of a wish for this choice. It is never 0, which would mean no limit.
 func (c WishChoice) PriceMaxMinor() int64 { return max(c.PriceMinor, 1) }
+
+// HasChoices reports whether a wish that was refused with this outcome may have choices.
+func (o Outcome) HasChoices() bool {
+	switch o {
+	case WishUnmet, HoldTooLarge, BuyerOverLimit, WheelchairLimit, CompanionAlone:
+		return true
+	}
+	return false
+}

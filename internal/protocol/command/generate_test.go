@@ -94,9 +94,6 @@ func result(t *rapid.T) command.Result {
 	}
 	if maybe("has near") {
 		r.Alternatives = seats(t, 0, command.ResultSeatsMax)
-		for range rapid.IntRange(0, holdfast.WishChoicesMax).Draw(t, "choices") {
-			r.Choices = append(r.Choices, rapid.Make[holdfast.WishChoice]().Draw(t, "choice"))
-		}
 	}
 	for i, seat := range seats(t, 0, command.ResultSeatsMax) {
 		r.OrderFee = holdfast.Amounts{FeesMinor: money(t).AmountMinor, TaxMinor: 1, TaxIncludedMinor: 2}

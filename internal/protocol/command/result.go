@@ -23,8 +23,6 @@ type Result struct {
 	// are any.
 	Unavailable  []holdfast.SeatIndex
 	Alternatives []holdfast.SeatIndex
-	// Choices has the nearest things that are available, if a Hold with a wish was refused.
-	Choices []holdfast.WishChoice
 	// RemainingLimit is how many more tickets the buyer may take for this event.
 	RemainingLimit uint16
 	// RetryAfterMs is how long the caller must wait before a retry can succeed.
@@ -67,7 +65,7 @@ const (
 // Reset empties the result and keeps the memory of its slices.
 func (r *Result) Reset() {
 	*r = Result{Seats: r.Seats[:0], Unavailable: r.Unavailable[:0], Alternatives: r.Alternatives[:0],
-		Tickets: r.Tickets[:0], Choices: r.Choices[:0]}
+		Tickets: r.Tickets[:0]}
 }
 
 // These bits mark which fields are present in an encoded Result.
@@ -96,7 +94,6 @@ const (
 	hasReason
 	hasBill
 	hasScan
-	hasChoices
 	hasAll = 1<<iota - 1
 )
 
@@ -115,7 +112,7 @@ func (r *Result) fields() (bits uint32) {
 		{hasVersion, r.Version != 0}, {hasQueueNumber, r.QueueNumber != 0}, {hasPosition, r.Position != 0}, {hasCalledUpTo, r.CalledUpTo != 0},
 		{hasSessionDeadline, r.SessionDeadline != 0}, {hasOrderState, r.OrderState != 0}, {hasEffect, r.Effect != 0},
 		{hasEntries, len(r.Entries) > 0}, {hasField, r.Field != ""}, {hasReason, r.Reason != ""},
-		{hasBill, len(r.Tickets) > 0}, {hasScan, r.Scan != nil}, {hasChoices, len(r.Choices) > 0},
+		{hasBill, len(r.Tickets) > 0}, {hasScan, r.Scan != nil},
 	} {
 		if f.set {
 			bits |= f.bit
@@ -215,9 +212,6 @@ func (r *Result) appendQueueAndOrder(b []byte, fields uint32) []byte {
 	}
 	if fields&hasScan != 0 {
 		b = appendScan(b, r.Scan)
-	}
-	if fields&hasChoices != 0 {
-		b = appendChoices(b, r.Choices)
 	}
 	return b
 }
@@ -357,9 +351,6 @@ func (r *reader) queueAndOrder(result *Result, fields uint32) {
 	}
 	if fields&hasScan != 0 {
 		result.Scan = r.scan()
-	}
-	if fields&hasChoices != 0 {
-		result.Choices = r.choices()
 	}
 }
 

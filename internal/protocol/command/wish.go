@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// This file has seat wishes, and the choices that a refusal offers instead: see docs/concepts/wishes.md.
+// This file has seat wishes: see docs/concepts/wishes.md.
 
 // Wish has the conditions of a SelectWish selection. The zero value accepts any tickets.
 type Wish struct {
@@ -61,26 +61,4 @@ func (r *reader) wish(w *Wish) SeatSelection {
 		w.Sections = append(w.Sections, holdfast.SectionIndex(r.u16()))
 	}
 	return s
-}
-
-func appendChoices(b []byte, choices []holdfast.WishChoice) []byte {
-	b = append(b, byte(len(choices)))
-	for _, c := range choices {
-		b = binary.LittleEndian.AppendUint16(append(b, c.Count, c.Wheelchairs, boolByte(c.Adjacent)), uint16(c.Section))
-		b = binary.LittleEndian.AppendUint64(b, uint64(c.PriceMinor))
-	}
-	return b
-}
-
-func (r *reader) choices() (choices []holdfast.WishChoice) {
-	n := int(r.u8())
-	if n > holdfast.WishChoicesMax {
-		r.fail("result", "%d choices", n)
-		return nil
-	}
-	for range n {
-		choices = append(choices, holdfast.WishChoice{Count: r.u8(), Wheelchairs: r.u8(), Adjacent: r.bool(),
-			Section: holdfast.SectionIndex(r.u16()), PriceMinor: int64(r.u64())})
-	}
-	return choices
 }

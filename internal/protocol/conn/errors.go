@@ -24,7 +24,7 @@ func (r *Result) refusal(cmd command.Command) error {
 		return nil
 	}
 	return &holdfast.Refusal{Op: opOfCommand(cmd), Outcome: r.Outcome, Command: cmd.Head().ID, LogPosition: r.LogPosition,
-		Hold: r.Hold, Unavailable: r.Unavailable, Alternatives: r.Alternatives, Choices: r.Choices,
+		Hold: r.Hold, Unavailable: r.Unavailable, Alternatives: r.Alternatives,
 		RemainingLimit: int(r.RemainingLimit),
 		RetryAfter:     time.Duration(r.RetryAfterMs) * time.Millisecond, Version: r.Version, Entry: r.EntryStatus(),
 		Field: r.Field, Reason: r.Reason}

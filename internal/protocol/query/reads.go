@@ -48,6 +48,10 @@ var (
 	Codes    = define[None, []holdfast.Code]("codes", trusted|role.Owner|role.Auditor, FromView|Paged)
 )
 
+// WishChoices finds the nearest things that a buyer could hold in place of a refused wish.
+var WishChoices = define[WishChoicesRequest, []holdfast.WishChoice]("wish_choices",
+	programs|role.Owner|role.BoxOffice, 0)
+
 // What staff need at the order desk. An order code is short enough to be guessed, so a public frontend cannot look one
 // up. It does show a buyer what a return would bring.
 var (

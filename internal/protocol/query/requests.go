@@ -4,6 +4,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/auditlog"
 )
 
@@ -48,6 +49,41 @@ type HoldAnswer struct {
 type QuoteRequest struct {
 	Hold  holdfast.HoldID
 	Promo holdfast.PromoCode
+}
+
+// WishChoicesRequest has the fields of a command.Hold with a wish.
+type WishChoicesRequest struct {
+	Buyer      holdfast.BuyerID
+	Allocation holdfast.AllocationIndex
+	Code       holdfast.AccessCode
+	Count      uint8
+	Adjacent   bool
+	Wish       command.Wish
+}
+
+// WishChoicesOf returns the request for the wish of a command, or nil if it has none.
+func WishChoicesOf(c *command.Hold) *WishChoicesRequest {
+	s := command.WishIn(c.Selections)
+	if s == nil || s.Wish == nil {
+		return nil
+	}
+	return &WishChoicesRequest{Buyer: c.Buyer, Allocation: c.Allocation, Code: c.Code, Count: s.Count,
+		Adjacent: s.Adjacent, Wish: *s.Wish}
+}
+
+// Validate applies the limits of a wish in a command.
+func (q *WishChoicesRequest) Validate() error {
+	switch {
+	case q.Count == 0 || q.Count > holdfast.UnitsPerHoldMax:
+		return invalid("Count", "%d tickets; a wish has 1 to %d", q.Count, holdfast.UnitsPerHoldMax)
+	case q.Wish.Wheelchairs > q.Count:
+		return invalid("Wheelchairs", "%d wheelchair spaces among %d tickets", q.Wish.Wheelchairs, q.Count)
+	case q.Wish.PriceMaxMinor < 0:
+		return invalid("PriceMaxMinor", "%d is negative", q.Wish.PriceMaxMinor)
+	case len(q.Wish.Sections) > holdfast.WishSectionsMax:
+		return invalid("Sections", "%d sections, at most %d", len(q.Wish.Sections), holdfast.WishSectionsMax)
+	}
+	return nil
 }
 
 // OrderRequest names an order.

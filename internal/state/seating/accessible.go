@@ -11,27 +11,19 @@ import (
 // eventspec.Accessible.Released.
 
 // isOnGeneralSale reports whether the given wheelchair spaces and companion seats are currently on sale to everyone.
-func (inv *Inventory) isOnGeneralSale(accessibleZone *zone) bool {
-	g := inv.geometry
-	later := holdfast.Public // the pool of the seats in no allocation, if the current phase does not sell them
-	if g.soldAs != nil {
-		later = g.soldAs[holdfast.Public]
+func (inv *Inventory) isOnGeneralSale(z *zone) bool {
+	s := &inv.sums
+	return inv.geometry.accessible.Released(s.ordinary.Public(), s.ordinaryBySection[z.section].Public(),
+		s.ordinaryByTier[z.tier].Public())
+}
+
+// releasesAccessible reports whether the zone's seats must be sold before accessible seats go on general sale. Those are
+// the public seats, and the seats in no allocation if the current phase does not sell them.
+func (g *geometry) releasesAccessible(z *zone) bool {
+	if g.accessible.Allocation == holdfast.Public {
+		return false
 	}
-	var house, section, tier Counts
-	for i := range g.zones {
-		z := &g.zones[i]
-		if z.allocation != holdfast.Public && z.allocation != later {
-			continue
-		}
-		house.add(&inv.zoneCounts[i])
-		if z.section == accessibleZone.section {
-			section.add(&inv.zoneCounts[i])
-		}
-		if z.tier == accessibleZone.tier {
-			tier.add(&inv.zoneCounts[i])
-		}
-	}
-	return g.accessible.Released(house.Public(), section.Public(), tier.Public())
+	return z.allocation == holdfast.Public || g.soldAs != nil && z.allocation == g.soldAs[holdfast.Public]
 }
 
 // MayTake reports whether a request for seats of the allocation may take the seat, if it is free.
@@ -69,11 +61,15 @@ func (inv *Inventory) IsReleased(u holdfast.SeatIndex) bool {
 
 // OnSale returns the number of seats in each state that a buyer without a code can get: the public ones, and the
 // accessible ones that are on general sale.
-func (inv *Inventory) OnSale() (sum Counts) {
+func (inv *Inventory) OnSale() Counts {
 	g := inv.geometry
-	for i := range g.zones {
-		z := &g.zones[i]
-		if z.allocation == holdfast.Public || z.allocation == g.accessible.Allocation && inv.isOnGeneralSale(z) {
+	sum := inv.sums.public
+	if g.accessible.Allocation == holdfast.Public {
+		return sum
+	}
+	from, to := g.zonesFor(g.accessible.Allocation, holdfast.AnySection)
+	for i := from; i < to; i++ {
+		if inv.isOnGeneralSale(&g.zones[i]) {
 			sum.add(&inv.zoneCounts[i])
 		}
 	}
@@ -97,8 +93,10 @@ func (inv *Inventory) pickWheelchair(
 	fewestWheelchairs := count + 1
 	bestSection := holdfast.AnySection
 	from, to := g.zonesFor(req.Allocation, sel.Section)
-	for i := from; i < to; i++ {
+	inv.steps += lookupSteps
+	for i := from; i < to && !inv.outOfSteps(); i++ {
 		z := &g.zones[i]
+		inv.steps += zoneSteps
 		if fewestWheelchairs <= count && z.section != bestSection {
 			break // an earlier section had a match, and earlier sections are preferred
 		}
@@ -106,6 +104,9 @@ func (inv *Inventory) pickWheelchair(
 			continue
 		}
 		for _, s := range g.searchOrder[z.from:z.to] {
+			if inv.outOfSteps() {
+				break
+			}
 			first, wheelchairs := inv.wheelchairRun(s, count, spaces)
 			if wheelchairs < fewestWheelchairs ||
 				wheelchairs == fewestWheelchairs && fewestWheelchairs <= count && first < bestFirst {
@@ -128,9 +129,11 @@ func (inv *Inventory) pickWheelchair(
 func (inv *Inventory) wheelchairRun(s, count, spaces uint32) (first, wheelchairs uint32) {
 	wheelchairs = count + 1
 	end := inv.geometry.segmentEnd(s)
+	inv.steps += runSteps
 	for u := inv.geometry.segments[s].first; u+count <= end; u++ {
 		n := uint32(0)
 		for i := u; i < u+count; i++ {
+			inv.steps++
 			if !inv.free.has(i) {
 				n = count + 1
 				break

@@ -180,6 +180,7 @@ func (inv *Inventory) longestRunInZone(zoneIndex int, longerThan, lengthMax uint
 					best = n
 					length = n
 					seg = inv.geometry.searchOrder[position]
+					inv.steps += lookupSteps + int(inv.geometry.segmentEnd(seg)-inv.geometry.segments[seg].first)/2
 				}
 				if length == lengthMax {
 					return length, seg

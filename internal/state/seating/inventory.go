@@ -2,6 +2,7 @@ package seating
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -22,7 +23,10 @@ type Inventory struct {
 
 	// These fields are derived by Recompute. They are empty in a copy returned by Freeze.
 	zoneCounts []Counts // indexed by zone; all other counts are sums of these
+	sums       sums
 	free       freeIndex
+
+	steps int // of the current search: see steps.go
 }
 
 // A unit is the stored state of one seat or other sellable item. Its fields are read together, and are
@@ -110,6 +114,7 @@ func (inv *Inventory) recomputeFor(g *geometry) {
 		}
 		inv.computeBounds(uint32(s))
 	}
+	inv.sums = sumsOf(g, inv.zoneCounts)
 }
 
 // Recompute rebuilds the counters and the index of free units, which a snapshot does not store. Call it after Read.
@@ -176,10 +181,11 @@ func (inv *Inventory) Transition(u holdfast.SeatIndex, from, to holdfast.SeatSta
 	}
 
 	s := inv.geometry.segmentOf(u)
-	counts := &inv.zoneCounts[inv.geometry.segments[s].zone]
+	zoneIndex := inv.geometry.segments[s].zone
+	counts := &inv.zoneCounts[zoneIndex]
 	invariant.Require(counts[from] > 0, "a seat counter would become negative")
-	counts[from]--
-	counts[to]++
+	counts.move(from, to)
+	inv.sums.move(inv.geometry, &inv.geometry.zones[zoneIndex], from, to)
 	switch {
 	case from == holdfast.Free:
 		inv.free.clear(uint32(u))
@@ -261,8 +267,8 @@ const noSeat holdfast.SeatIndex = 0xFFFF_FFFF
 
 // Total returns the number of units in each state, for the whole event.
 func (inv *Inventory) Total() (sum Counts) {
-	for zoneIndex := range inv.zoneCounts {
-		sum.add(&inv.zoneCounts[zoneIndex])
+	for tier := range inv.sums.byTier {
+		sum.add(&inv.sums.byTier[tier])
 	}
 	return sum
 }
@@ -277,22 +283,12 @@ func (inv *Inventory) BySection() []Counts {
 }
 
 // ByTier returns the number of units in each state, per price tier.
-func (inv *Inventory) ByTier() []Counts {
-	sums := make([]Counts, inv.geometry.tierCount)
-	for zoneIndex := range inv.zoneCounts {
-		sums[inv.geometry.zones[zoneIndex].tier].add(&inv.zoneCounts[zoneIndex])
-	}
-	return sums
-}
+func (inv *Inventory) ByTier() []Counts { return slices.Clone(inv.sums.byTier) }
 
 // TakenInTier returns how many units of a tier are held, in payment or sold.
-func (inv *Inventory) TakenInTier(t holdfast.TierIndex) (count uint32) {
-	for zoneIndex := range inv.zoneCounts {
-		if inv.geometry.zones[zoneIndex].tier == t {
-			count += inv.zoneCounts[zoneIndex][holdfast.Held] + inv.zoneCounts[zoneIndex][holdfast.Paying] + inv.zoneCounts[zoneIndex][holdfast.Sold]
-		}
-	}
-	return count
+func (inv *Inventory) TakenInTier(t holdfast.TierIndex) uint32 {
+	counts := &inv.sums.byTier[t]
+	return counts[holdfast.Held] + counts[holdfast.Paying] + counts[holdfast.Sold]
 }
 
 // ByAllocation returns the number of seats in each state, per allocation (seats set aside for a group such as
@@ -371,6 +367,9 @@ func (inv *Inventory) Check() (problems []string) {
 		if counts[zoneIndex] != inv.zoneCounts[zoneIndex] {
 			report("zone %d: counters %v, recount %v", zoneIndex, inv.zoneCounts[zoneIndex], counts[zoneIndex])
 		}
+	}
+	if recount := sumsOf(inv.geometry, counts); !inv.sums.equal(&recount) {
+		report("the sums of the zones' counters are %v, recount %v", inv.sums, recount)
 	}
 	return problems
 }

@@ -46,7 +46,7 @@ func (inv *Inventory) freeInRow(r *row, u int64) bool {
 // with an orphan. Call it after pickSpecificSeats.
 func (p *Picker) breaksOrphanRule(inv *Inventory, req *Request) (broken bool) {
 	p.sortSpecificSeats(req)
-	for rest := p.specificSeats; len(rest) > 0; {
+	for rest := p.specificSeats; len(rest) > 0 && !inv.outOfSteps(); {
 		r := inv.geometry.rowOf(rest[0])
 		n := 1
 		for n < len(rest) && uint32(rest[n]) < r.first+uint32(r.count) {

@@ -34,6 +34,7 @@ type Request struct {
 	NoOrphans     bool                     // apply the rule against leaving single free seats: see orphan.go
 	CurrentUnits  []holdfast.SeatIndex     // for a swap, the hold's current units; they may be picked again
 	AnyAllocation bool                     // specific seats may be in any allocation
+	StepsUsed     int                      // by the command's earlier searches: see StepsMax
 
 	// The next two fields are for wishes: see wish.go.
 	SkippedTiers TierSet                  // tiers whose units are not picked by quantity
@@ -48,6 +49,7 @@ type Picker struct {
 	Units         []holdfast.SeatIndex // the picked units; specific seats come first
 	Unavailable   []holdfast.SeatIndex // specific seats that were requested but are not available
 	Alternatives  []holdfast.SeatIndex // seats to suggest to the buyer instead
+	StepsUsed     int                  // Request.StepsUsed, plus the steps of the last Pick
 	specificSeats []holdfast.SeatIndex // scratch buffer: the specific seats of the request, sorted
 }
 
@@ -56,6 +58,7 @@ type Picker struct {
 func (p *Picker) Pick(inv *Inventory, req *Request) holdfast.Outcome {
 	p.Units = p.Units[:0]
 	p.Alternatives = p.Alternatives[:0]
+	inv.steps = req.StepsUsed
 	inv.treatAsFree(req.CurrentUnits)
 	outcome := p.pickSpecificSeats(inv, req)
 	leavesOrphan := outcome == holdfast.OK && req.NoOrphans && p.breaksOrphanRule(inv, req)
@@ -71,6 +74,10 @@ func (p *Picker) Pick(inv *Inventory, req *Request) holdfast.Outcome {
 	if outcome == holdfast.OK && inv.geometry.hasExtras {
 		outcome = p.pickExtras(inv, req)
 	}
+	p.StepsUsed = inv.steps
+	if inv.outOfSteps() {
+		outcome = holdfast.SearchTooLong
+	}
 	inv.resyncFreeBits(p.Units)
 	inv.resyncFreeBits(req.CurrentUnits)
 	if outcome != holdfast.OK {
@@ -85,6 +92,7 @@ func (p *Picker) Explain(inv *Inventory, req *Request, outcome holdfast.Outcome)
 	p.Units = p.Units[:0]
 	p.Unavailable = p.Unavailable[:0]
 	p.Alternatives = p.Alternatives[:0]
+	inv.steps = 0
 	switch outcome {
 	case holdfast.SeatRestricted, holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld:
 		for i := range req.Selections {
@@ -208,7 +216,8 @@ func (inv *Inventory) shortageOutcome(
 ) holdfast.Outcome {
 	var obtainable, heldByOthers int
 	from, to := inv.geometry.zonesFor(req.Allocation, sel.Section)
-	for zoneIndex := from; zoneIndex < to; zoneIndex++ {
+	inv.steps += zoneSteps * (to - from)
+	for zoneIndex := from; zoneIndex < to && !inv.outOfSteps(); zoneIndex++ {
 		if inv.geometry.zones[zoneIndex].matches(sel) {
 			held := int(inv.zoneCounts[zoneIndex][holdfast.Held] + inv.zoneCounts[zoneIndex][holdfast.Paying])
 			obtainable += int(inv.zoneCounts[zoneIndex][holdfast.Free]) + held
@@ -250,7 +259,9 @@ func (inv *Inventory) pickGeneral(
 	units []holdfast.SeatIndex, a holdfast.AllocationIndex, s holdfast.SectionIndex, count uint32,
 ) []holdfast.SeatIndex {
 	from, to := inv.geometry.zonesFor(a, s)
-	for from < to && count > 0 {
+	inv.steps += lookupSteps
+	for from < to && count > 0 && !inv.outOfSteps() {
+		inv.steps += inv.geometry.zones[from].searchSteps()
 		n, seg := inv.longestRunInZone(from, 0, 1)
 		if n == 0 {
 			break
@@ -307,10 +318,18 @@ func (inv *Inventory) bestRow(
 	zones := inv.geometry.zones
 	segments := inv.geometry.segments
 	from, to := inv.geometry.zonesFor(req.Allocation, sel.Section)
+	inv.steps += lookupSteps
 	for best := minLength - 1; from < to && best < maxLength; {
 		// A section has one zone of seats per price tier. Search them all, because any may contain the frontmost row.
 		bestOfEarlierSections := best
 		for section := zones[from].section; from < to && zones[from].section == section; from++ {
+			inv.steps += zones[from].searchSteps()
+			if req.onlyOnGeneralSale {
+				inv.steps += generalSaleSteps
+			}
+			if inv.outOfSteps() {
+				return 0, 0
+			}
 			if uint32(inv.free.zoneBounds[from]) <= bestOfEarlierSections || !zones[from].matches(sel) ||
 				req.SkippedTiers.Has(zones[from].tier) || req.onlyOnGeneralSale && !inv.isOnGeneralSale(&zones[from]) {
 				continue
@@ -353,6 +372,7 @@ func (inv *Inventory) bestRunInRow(r *row, target runTarget) (best candidate) {
 	g := inv.geometry
 	f := &inv.free
 	for s, end := r.firstSegment, r.first+uint32(r.count); g.segments[s].first < end; s++ {
+		inv.steps += zoneSteps
 		if z := &g.zones[g.segments[s].zone]; z.allocation != target.allocation ||
 			target.tier != holdfast.AnyTier && target.tier != z.tier || target.skippedTiers.Has(z.tier) {
 			continue
@@ -360,7 +380,9 @@ func (inv *Inventory) bestRunInRow(r *row, target runTarget) (best candidate) {
 		segmentEnd := g.segmentEnd(s)
 		for u := f.nextFree(g.segments[s].first, segmentEnd); u < segmentEnd; {
 			next := f.nextTaken(u+1, segmentEnd)
+			inv.steps += runSteps
 			if next-u >= target.count {
+				inv.steps += candidateSteps
 				best = betterCandidate(best, inv.bestRunBetween(r, target, u, next))
 			}
 			u = f.nextFree(next+1, segmentEnd)

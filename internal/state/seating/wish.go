@@ -60,6 +60,7 @@ func (p *Picker) keepIfAll(inv *Inventory, units []holdfast.SeatIndex, count uin
 		p.Units = units
 		return true
 	}
+	inv.steps += lookupSteps * (len(units) - before)
 	inv.treatAsFree(units[before:])
 	p.Units = units[:before]
 	return false
@@ -68,7 +69,9 @@ func (p *Picker) keepIfAll(inv *Inventory, units []holdfast.SeatIndex, count uin
 // pickStanding picks the places of the first general-admission section in sel.Section that has enough.
 func (p *Picker) pickStanding(inv *Inventory, req *Request, sel *command.SeatSelection) bool {
 	from, to := inv.geometry.zonesFor(req.Allocation, sel.Section)
-	for i := from; i < to; i++ {
+	inv.steps += lookupSteps
+	for i := from; i < to && !inv.outOfSteps(); i++ {
+		inv.steps++
 		if z := &inv.geometry.zones[i]; z.isGeneralAdmission && !req.SkippedTiers.Has(z.tier) &&
 			p.keepIfAll(inv, inv.pickGeneral(p.Units, req.Allocation, z.section, uint32(sel.Count)), sel.Count) {
 			return true
@@ -84,7 +87,8 @@ func (p *Picker) pickAccessible(inv *Inventory, req *Request, sel command.SeatSe
 	}
 	zones := inv.geometry.zones
 	from, to := inv.geometry.zonesFor(req.Allocation, sel.Section)
-	for i := from; i < to && !sel.Adjacent; i++ {
+	for i := from; i < to && !sel.Adjacent && !inv.outOfSteps(); i++ {
+		inv.steps++
 		if i > from && zones[i].section == zones[i-1].section {
 			continue
 		}

@@ -157,6 +157,11 @@ func (d *driver) apply(t *dice, stepMicros uint32, count int, draw func() comman
 
 	entry := d.pack(stepMicros, wallMs, cmds...)
 	d.compare(t, cmds, d.applyTo(t, d.answering, d.model.index, entry), want)
+	for i, c := range cmds {
+		if got, want := choicesAfter(d.answering, d.model, c, want[i].Outcome); !slices.Equal(got, want) {
+			t.Fatalf("choices for %s:\nmachine %v\n  model %v", formatCommand(c), got, want)
+		}
+	}
 	d.follow(t, d.answering.Changes())
 	d.silent.Apply(d.model.index, entry, &command.Output{})
 	if !slices.Equal(d.answering.Changes(), d.silent.Changes()) {

@@ -114,6 +114,10 @@ var notOfAShard = []holdfast.Outcome{
 	holdfast.WebhookUnknown, holdfast.NameTaken, holdfast.OrganizationFull, holdfast.UpgradePending,
 }
 
+// beyondTheModel lists the outcomes that need a far larger hall than the model can search. So the machine must never give
+// them here. fsm/wish_test.go reaches them.
+var beyondTheModel = []holdfast.Outcome{holdfast.SearchTooLong}
+
 func shardKinds() []command.Kind {
 	return filter(command.Kinds(), func(k command.Kind) bool { return !k.ForDirectory() })
 }
@@ -147,7 +151,7 @@ func TestEveryKindHasARuleAGeneratorAndItsOutcomes(t *testing.T) {
 		t.Errorf("possibleOutcomes has %d rows for %d kinds", len(possibleOutcomes), len(shardKinds()))
 	}
 	for _, o := range holdfast.Outcomes() {
-		if slices.Contains(listed, o.String()) == slices.Contains(notOfAShard, o) {
+		if slices.Contains(listed, o.String()) == slices.Contains(slices.Concat(notOfAShard, beyondTheModel), o) {
 			t.Errorf("%s must be either in possibleOutcomes or in notOfAShard", o.String())
 		}
 	}

@@ -73,7 +73,6 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 		}
 		if e != nil {
 			m.fillSelections(e, c.Buyer, e.newSeatRequest(e.allocationFor(c.Allocation, c.Code), c.Selections, nil), r)
-			r.Choices = m.nearestChoices(e, c, r.Outcome)
 		}
 	case *command.Swap:
 		if e == nil {

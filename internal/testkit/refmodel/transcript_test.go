@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // This file runs the test scripts (transcripts) in fsm/testdata. Each block of a script has the commands of one log
@@ -160,7 +161,7 @@ func (s *transcript) block(lines []string) string {
 func (s *transcript) entry(step time.Duration, lines []string) string {
 	var output strings.Builder
 	for _, a := range s.apply(step, lines) {
-		output.WriteString(a.label + s.result(a.command.Head().Event, &a.result) + "\n")
+		output.WriteString(a.label + s.result(a.command.Head().Event, &a.result, a.choices) + "\n")
 	}
 	output.WriteString(s.changes(s.machine.Changes()))
 	return output.String()
@@ -171,6 +172,7 @@ type answer struct {
 	label   string
 	command command.Command
 	result  command.Result
+	choices []holdfast.WishChoice
 }
 
 // apply parses the given transcript lines, and applies their commands to both the machine and the reference model.
@@ -206,7 +208,30 @@ func (s *transcript) apply(step time.Duration, lines []string) (answers []answer
 	for _, v := range s.machine.Check() {
 		s.t.Errorf("%s", v)
 	}
+	for i := range answers {
+		a := &answers[i]
+		var want []holdfast.WishChoice
+		a.choices, want = choicesAfter(s.machine, s.model, a.command, a.result.Outcome)
+		if !slices.Equal(a.choices, want) {
+			s.t.Errorf("choices for %s:\nmachine %v\n  model %v", formatCommand(a.command), a.choices, want)
+		}
+	}
 	return answers
+}
+
+// choicesAfter asks the machine and the model for the choices that a client reads after a refused wish.
+func choicesAfter(machine *fsm.Machine, m *model, c command.Command,
+	outcome holdfast.Outcome) (got, want []holdfast.WishChoice) {
+	hold, ok := c.(*command.Hold)
+	if !ok || command.WishIn(hold.Selections) == nil || m.events[hold.Event] == nil {
+		return nil, nil
+	}
+	if outcome.HasChoices() {
+		got, _ = machine.WishChoices(hold.Event, query.WishChoicesOf(hold))
+	}
+	wishAlone := *hold
+	wishAlone.Selections = []command.SeatSelection{*command.WishIn(hold.Selections)}
+	return got, m.nearestChoices(m.events[hold.Event], &wishAlone, outcome)
 }
 
 func sameResult(a, b command.Result) bool {
@@ -220,7 +245,6 @@ func sameResult(a, b command.Result) bool {
 		r.Tickets = nil
 		r.OrderFee = holdfast.Amounts{}
 		// Concat turns empty slices into nil, so that DeepEqual treats the two alike.
-		r.Choices = slices.Concat(r.Choices)
 		r.Seats = slices.Concat(r.Seats)
 		r.Unavailable = slices.Concat(r.Unavailable)
 		r.Alternatives = slices.Concat(r.Alternatives)
@@ -248,7 +272,7 @@ func duration(t *testing.T, text string) time.Duration {
 }
 
 // result formats the outcome and the non-empty fields of a result.
-func (s *transcript) result(event holdfast.EventID, r *command.Result) string {
+func (s *transcript) result(event holdfast.EventID, r *command.Result, choices []holdfast.WishChoice) string {
 	b := strings.Builder{}
 	b.WriteString(r.Outcome.String())
 	if r.Repeated {
@@ -265,7 +289,7 @@ func (s *transcript) result(event holdfast.EventID, r *command.Result) string {
 			b.WriteString(", " + strings.TrimSpace(seats.what+" "+s.seats(event, seats.list)))
 		}
 	}
-	for _, c := range r.Choices {
+	for _, c := range choices {
 		where := "any"
 		if c.Section != holdfast.AnySection {
 			where = s.specOf(event).Sections[c.Section].Name

@@ -110,10 +110,10 @@ func (m *model) chooseUpTo(priceMax int64, tooDear *[]holdfast.TierIndex, h *mod
 	return m.chooseUpTo(priceMax, tooDear, h, asked, code, selections)
 }
 
-// nearestChoices returns what the refusal of a Hold offers instead of its wish.
+// nearestChoices returns what a buyer is offered in place of the wish of a Hold that had this outcome.
 func (m *model) nearestChoices(e *modelEvent, c *command.Hold, o holdfast.Outcome) (all []holdfast.WishChoice) {
 	asked := command.WishIn(c.Selections)
-	if asked == nil || m.noAlternatives || !e.validSelections(c.Allocation, c.Selections) ||
+	if asked == nil || !e.validSelections(c.Allocation, c.Selections) ||
 		!slices.Contains([]holdfast.Outcome{holdfast.WishUnmet, holdfast.HoldTooLarge, holdfast.BuyerOverLimit,
 			holdfast.WheelchairLimit, holdfast.CompanionAlone}, o) {
 		return nil

@@ -181,8 +181,9 @@ var texts = map[string]string{
 	"seat_held":        locale.Message("Someone else has just reserved one of these seats. Please choose another."),
 	"not_enough": locale.Message(
 		"No such seats are free at the moment. Try another price or section, or look again in a few minutes."),
-	"sold_out":   locale.Message("No such seats are left."),
-	"wish_unmet": locale.Message("No free seats fit the wish. Choose other seats."),
+	"sold_out":        locale.Message("No such seats are left."),
+	"search_too_long": locale.Message("This hall is too large for that search. Choose a section, or seats on the map."),
+	"wish_unmet":      locale.Message("No free seats fit the wish. Choose other seats."),
 	"seat_orphaned": locale.Message(
 		"This would leave a single empty seat. Please move along by one, or choose other seats."),
 	"extra_unavailable": locale.Message(
