@@ -234,12 +234,27 @@ func (sv *StateView) Codes(event holdfast.EventID) iter.Seq[holdfast.Code] {
 		if e == nil {
 			return
 		}
-		elsewhere := sv.state.accessCodes.UsesIn(e.otherDates)
+		var elsewhere map[holdfast.AccessCode]uint32
 		for found := range sv.state.accessCodes.OfEvent(e.index) {
+			if elsewhere == nil {
+				elsewhere = sv.codeUsesOnOtherDates(e)
+			}
 			found.Uses += elsewhere[found.Hash]
 			if !yield(e.codeView(found)) {
 				return
 			}
 		}
 	}
+}
+
+// codeUsesOnOtherDates counts the uses of each access code on the other dates of the event's show, offloaded ones included.
+func (sv *StateView) codeUsesOnOtherDates(e *event) map[holdfast.AccessCode]uint32 {
+	uses := sv.state.accessCodes.UsesIn(e.otherDates)
+	inView := func(id holdfast.EventID) bool { return sv.event(id) != nil }
+	for s, date := range sv.dates(slices.DeleteFunc(slices.Clone(sv.state.datesOf(e)), inView)) {
+		for code, n := range s.accessCodes.UsesIn([]uint16{date.index}) {
+			uses[code] += n
+		}
+	}
+	return uses
 }

@@ -92,11 +92,6 @@ var machineAnswers = query.Table(
 			all, ok := m.OrderReceipts(c.Event, q.Order)
 			return all, found(ok, "order", q.Order)
 		}),
-	query.Answer(query.RefundPreview,
-		func(m *Machine, c *query.Call, refund command.Refund) (holdfast.RefundPreview, error) {
-			refund.Event = c.Event
-			return m.PreviewRefund(&refund), nil
-		}),
 	query.Answer(query.Person, func(m *Machine, c *query.Call, q query.HoldRequest) ([]byte, error) {
 		if slot := m.findHold(q.Hold); slot != 0 && m.state.events[m.state.holds.At(slot).Event].id != c.Event {
 			return nil, nil

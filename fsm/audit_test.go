@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"encoding/binary"
 	"reflect"
 	"testing"
 
@@ -145,12 +146,12 @@ func encodedRecords(records []*auditlog.Record) (all []byte) {
 func TestAuditLogIsBounded(t *testing.T) {
 	var l auditlog.Log
 	for i := range 3 * auditlog.RecordsMax {
-		l.Add(&auditlog.Record{Index: uint64(i)})
+		l.Add(&auditlog.Record{Index: uint64(i), Command: binary.LittleEndian.AppendUint32(make([]byte, 32), uint32(i))})
 	}
 	view := l.Freeze()
 	first := view.Records()[0].Index
-	for range 20 {
-		l.Add(&auditlog.Record{Command: make([]byte, holdfast.SpecBytesMax)})
+	for i := range byte(20) {
+		l.Add(&auditlog.Record{Command: append(make([]byte, holdfast.SpecBytesMax), i)})
 	}
 	n := len(view.Records())
 	if n != auditlog.RecordsMax || first != 2*auditlog.RecordsMax ||

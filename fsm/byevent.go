@@ -13,19 +13,6 @@ import (
 // ordersOf yields the orders of an event with their slots, in the order of sale.
 func (s *state) ordersOf(e *event) iter.Seq2[uint32, *orderRecord] { return s.orders.Each(e.orders) }
 
-// ordersOfShow yields the orders of an event, and then those of the other dates of its show that are in memory.
-func (s *state) ordersOfShow(e *event) iter.Seq2[uint32, *orderRecord] {
-	return func(yield func(uint32, *orderRecord) bool) {
-		for _, date := range append([]uint16{e.index}, e.otherDates...) {
-			for slot, o := range s.ordersOf(s.events[date]) {
-				if !yield(slot, o) {
-					return
-				}
-			}
-		}
-	}
-}
-
 // paymentsOf yields the payments of an event, in the order of their slots.
 func (s *state) paymentsOf(e *event) iter.Seq2[uint32, *paymentRecord] {
 	return s.payments.Each(s.paymentLists.Slots(e.payments))

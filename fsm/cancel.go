@@ -81,17 +81,19 @@ func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
 		toRefund[payer] |= paid
 	}
 	a.Holders = int64(len(holders))
-	for slot, o := range s.ordersOfShow(e) {
-		tickets := toRefund[s.holds.At(o.Hold).ID.Order()]
-		if tickets == 0 {
-			continue
-		}
-		owed := s.planRefund(slot, tickets, 0, false).owed
-		switch {
-		case o.Payment != 0:
-			a.RefundMinor += owed
-		case !s.detailsOf(o).InvoiceOpen:
-			a.ByHandMinor += owed
+	for s, date := range sv.dates(s.payingDates(e)) {
+		for slot, o := range s.ordersOf(date) {
+			tickets := toRefund[s.holds.At(o.Hold).ID.Order()]
+			if tickets == 0 {
+				continue
+			}
+			owed := s.planRefund(slot, tickets, 0, false).owed
+			switch {
+			case o.Payment != 0:
+				a.RefundMinor += owed
+			case !s.detailsOf(o).InvoiceOpen:
+				a.ByHandMinor += owed
+			}
 		}
 	}
 	return a

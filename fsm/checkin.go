@@ -132,6 +132,9 @@ func (m *Machine) scan(c *command.Scan) holdfast.Outcome {
 	}
 	ofTicket := 0
 	x.Known = ticket != 0
+	if !x.Known && e.unknownScans >= m.limit(holdfast.UnknownScansMax) {
+		return holdfast.OK
+	}
 	if x.Known {
 		for range e.scansOf(m.state.tickets.At(ticket)) {
 			ofTicket++
@@ -208,12 +211,15 @@ func (m *Machine) linkScan(e *event, slot, ticket uint32) {
 		}
 		e.scans.Edit(slot).Previous = t.LastScan
 		t.LastScan = slot
+	} else {
+		e.unknownScans++
 	}
 }
 
 // rebuildScanIndexes needs the index of order codes.
 func (m *Machine) rebuildScanIndexes(e *event) {
 	e.scanByID = container.Index{}
+	e.unknownScans = 0
 	for slot, x := range e.scans.All() {
 		var ticket uint32
 		if x.Known {
@@ -240,6 +246,16 @@ func (m *Machine) undoScan(c *command.UndoScan) holdfast.Outcome {
 
 func (m *Machine) fillScanResult(c *command.Scan, outcome holdfast.Outcome) {
 	m.addScanToResult(c.Event, c.Scan, outcome)
+	if outcome != holdfast.OK || m.output.result.Scan != nil || m.event(c.Event) == nil {
+		return
+	}
+	// The scan has no record, so its ticket was unknown: see holdfast.UnknownScansMax.
+	v := holdfast.Scan{ID: c.Scan, Ticket: c.Ticket, Door: c.Door, Out: c.Out, At: holdfast.WallTime(m.state.wallMs),
+		Verdict: holdfast.ScanUnknown}
+	if c.Ticket.Event != 0 && c.Ticket.Event != c.Event {
+		v.Verdict = holdfast.ScanWrongEvent
+	}
+	m.output.result.Scan = &v
 }
 
 func (m *Machine) fillUndoScanResult(c *command.UndoScan, outcome holdfast.Outcome) {
@@ -469,7 +485,11 @@ func (c *checker) checkScans() {
 			continue
 		}
 		tickets := s.ticketsByScan(e)
+		unknown := 0
 		for slot, x := range e.scans.All() {
+			if !x.Known {
+				unknown++
+			}
 			var want *ticketRecord
 			if _, ticket := c.findScannedTicket(e, x.Ticket); ticket != 0 && x.Known {
 				want = s.tickets.At(ticket)
@@ -487,6 +507,8 @@ func (c *checker) checkScans() {
 				c.require(false, RuleEntersOnce, "%s admitted %s, which was inside", x.ID, x.Ticket)
 			}
 		}
+		c.require(unknown == e.unknownScans, RuleIndex, "%s has %d scans of unknown tickets, but counts %d",
+			e.id, unknown, e.unknownScans)
 	}
 }
 

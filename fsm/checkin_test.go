@@ -122,3 +122,21 @@ func TestCheckFindsASecondEntry(t *testing.T) {
 	s.m.event(theEvent).scans.Edit(2).Verdict = holdfast.ScanWelcome
 	s.mustViolate(RuleEntersOnce)
 }
+
+func TestScansOfInventedTicketsAreNotAllStored(t *testing.T) {
+	s := newCheckout(t)
+	code := s.codeOf(s.paidOrder("pi_1", 10), 1)
+	invented := holdfast.TicketRef{Order: code.Order, Number: 9}
+	var flood []command.Command
+	for n := range holdfast.UnknownScansMax + 50 {
+		flood = append(flood, &command.Scan{Scan: holdfast.ScanID{1, byte(n), byte(n >> 8)}, Ticket: invented})
+	}
+	s.entry(1, flood...)
+	s.compareWithRestored()
+	s.scan(holdfast.ScanUnknown, command.Scan{Ticket: invented, Door: "North"})
+	s.scan(holdfast.ScanWelcome, command.Scan{Ticket: code, Door: "North"})
+	s.scan(holdfast.ScanAlreadyIn, command.Scan{Ticket: code, Door: "North"})
+	code.Event++
+	s.scan(holdfast.ScanWrongEvent, command.Scan{Ticket: code, Door: "North"})
+	equal(t, "stored scans", s.m.event(theEvent).scans.Len(), holdfast.UnknownScansMax+2)
+}

@@ -60,8 +60,8 @@ type Config struct {
 	Shard       holdfast.ShardID // the shard's number, which is reported in command results
 	OutcomesMax int              // how many command outcomes the deduplication table keeps; 0: OutcomesMaxDefault
 	// TablesMax, if not 0, lowers limits so that tests can reach them. It is the most events in memory, and the most
-	// access codes, join batches and waitlist entries of an event. The shard stores one picture fewer, and
-	// four times as many scans of an event. Use 2 or more.
+	// access codes, join batches, waitlist entries and scans of unknown tickets of an event. The shard stores one
+	// picture fewer, and four times as many scans of an event. Use 2 or more.
 	TablesMax int
 }
 
@@ -212,6 +212,8 @@ type StateView struct {
 	pin   *container.Pin
 	// main is the event that the view was made for, or nil if it has the whole shard. See StateViewOf.
 	main *event
+
+	openDate func(holdfast.EventID) *StateView // see OpenOtherDates; may be nil
 }
 
 // StateView returns a view of the current state. The caller must release it.

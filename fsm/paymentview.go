@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"cmp"
 	"iter"
 	"slices"
 
@@ -396,19 +395,14 @@ func (s *state) manualRefundsOf(order uint32) (views []holdfast.ManualRefund) {
 }
 
 // Progress counts the unfinished work for an event's orders, such as refunds after a cancellation. It scans the orders
-// of the event's show.
+// of the event, and of the dates that have paid for some of its tickets.
 func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 	s := &sv.state
 	e := sv.event(id)
 	if e == nil {
 		return p
 	}
-	payers := map[holdfast.OrderID]*orderRecord{} // of tickets that have moved
-	for _, o := range s.ordersOfShow(e) {
-		if o.Details != 0 && s.orderDetails.At(o.Details).Moved != 0 {
-			payers[s.holds.At(o.Hold).ID.Order()] = o
-		}
-	}
+	movedIn := map[holdfast.OrderID][]bool{} // by the order that has paid: whether each of its orders here has tickets
 	for slot, o := range s.ordersOf(e) {
 		p.Orders++
 		if e.orderSweeps.await(slot) {
@@ -420,30 +414,19 @@ func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 			p.RefundedMinor += s.payments.At(o.Payment).Refunded
 		}
 		if o.Kind == holdfast.SoldByMove {
-			o = cmp.Or(payers[s.linkToPayer(o).Other], o)
+			payer := s.linkToPayer(o).Other
+			movedIn[payer] = append(movedIn[payer], hasTickets)
+		} else {
+			s.addProgress(&p, o, hasTickets)
 		}
-		if o.Payment == 0 {
-			details := s.detailsOf(o)
-			switch {
-			case o.State != holdfast.OrderUnpaid && (hasTickets && details.RemainingMinor > 0 || details.ManualRefundDue > 0):
-				p.PaidElsewhere++
-			case details.ManuallyRefunded > 0:
-				p.Refunded++
+	}
+	if len(movedIn) > 0 {
+		for s, date := range sv.dates(s.payingDates(e)) {
+			for _, o := range s.ordersOf(date) {
+				for _, hasTickets := range movedIn[s.holds.At(o.Hold).ID.Order()] {
+					s.addProgress(&p, o, hasTickets)
+				}
 			}
-			continue
-		}
-		payment := s.payments.At(o.Payment)
-		switch {
-		case payment.Owed > 0 && payment.Dispute == holdfast.DisputeOpened:
-			p.Disputed++
-		case payment.FailedRefunds > 0:
-			p.RefundsFailed++
-		case payment.Owed > 0 && payment.Effect != 0 && s.effects.At(payment.Effect).isPendingAtBank():
-			p.RefundsAtBank++
-		case payment.Owed > 0:
-			p.RefundsPending++
-		case o.State == holdfast.OrderRefunded, !hasTickets && payment.Refunded > 0:
-			p.Refunded++
 		}
 	}
 	for _, x := range s.effectsOf(e) {
@@ -456,6 +439,33 @@ func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 		}
 	}
 	return p
+}
+
+// addProgress counts one order by the state of the money of o, which has paid for it.
+func (s *state) addProgress(p *holdfast.RefundProgress, o *orderRecord, hasTickets bool) {
+	if o.Payment == 0 {
+		details := s.detailsOf(o)
+		switch {
+		case o.State != holdfast.OrderUnpaid && (hasTickets && details.RemainingMinor > 0 || details.ManualRefundDue > 0):
+			p.PaidElsewhere++
+		case details.ManuallyRefunded > 0:
+			p.Refunded++
+		}
+		return
+	}
+	payment := s.payments.At(o.Payment)
+	switch {
+	case payment.Owed > 0 && payment.Dispute == holdfast.DisputeOpened:
+		p.Disputed++
+	case payment.FailedRefunds > 0:
+		p.RefundsFailed++
+	case payment.Owed > 0 && payment.Effect != 0 && s.effects.At(payment.Effect).isPendingAtBank():
+		p.RefundsAtBank++
+	case payment.Owed > 0:
+		p.RefundsPending++
+	case o.State == holdfast.OrderRefunded, !hasTickets && payment.Refunded > 0:
+		p.Refunded++
+	}
 }
 
 // isPendingAtBank reports whether the provider has accepted a refund that the bank has not completed.

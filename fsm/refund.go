@@ -67,24 +67,56 @@ type refundPlan struct {
 
 // checkRefund computes a refund, or returns why it is refused. It changes nothing.
 func (m *Machine) checkRefund(c *command.Refund) (plan refundPlan, _ holdfast.Outcome) {
-	e, slot, outcome := m.findOrder(c.Event, c.Order)
-	amount := c.Amount.AmountMinor
-	if e != nil && amount != 0 {
-		if rule, _ := e.spec.Currency.Rule(); c.Amount.Currency != e.spec.Currency || amount%rule.ChargeStep != 0 {
-			return plan, holdfast.AmountMismatch
-		}
-	}
+	claim, outcome := m.claimRefund(c)
 	if outcome != holdfast.OK {
 		return plan, outcome
 	}
-	named := m.state.holds.At(slot).Order
-	selected := ticketSet(0)
-	inOrder := true
-	if !c.NoTickets {
-		selected, inOrder = m.state.selectTickets(m.state.orders.At(named), c.Seats, c.ReturnSeats)
+	payer, _ := m.payerOf(claim.named, 0)
+	return m.checkClaim(c, &claim, payer)
+}
+
+// RefundClaim is what a refund asks of the order that has paid. That order is of another date if the tickets have moved.
+type RefundClaim struct {
+	Event holdfast.EventID // of the order that has paid
+
+	payer    holdfast.OrderID
+	named    uint32    // slot of the order that the command names
+	selected ticketSet // of that order
+	own      ticketSet // those of selected that are neither refunded nor moved on
+	paid     ticketSet // selected, as the payer numbers them
+	inOrder  bool      // the order has the seats that the command names
+	keepFees bool
+}
+
+// claimRefund is the part of checkRefund that needs only the date of the command.
+func (m *Machine) claimRefund(c *command.Refund) (claim RefundClaim, _ holdfast.Outcome) {
+	e, slot, outcome := m.findOrder(c.Event, c.Order)
+	if amount := c.Amount.AmountMinor; e != nil && amount != 0 {
+		if rule, _ := e.spec.Currency.Rule(); c.Amount.Currency != e.spec.Currency || amount%rule.ChargeStep != 0 {
+			return claim, holdfast.AmountMismatch
+		}
 	}
-	order, paid := m.payerOf(named, selected)
-	o := m.state.orders.At(order)
+	if outcome != holdfast.OK {
+		return claim, outcome
+	}
+	claim = RefundClaim{Event: e.id, named: m.state.holds.At(slot).Order, inOrder: true,
+		keepFees: c.Reason == holdfast.RefundBuyer && e.paymentRules.KeepFees}
+	o := m.state.orders.At(claim.named)
+	if !c.NoTickets {
+		claim.selected, claim.inOrder = m.state.selectTickets(o, c.Seats, c.ReturnSeats)
+	}
+	claim.own = claim.selected & m.state.ownTickets(o)
+	claim.payer, claim.paid = m.state.paidIn(o, claim.selected)
+	if o.Kind == holdfast.SoldByMove {
+		claim.Event = m.state.linkToPayer(o).Event
+	}
+	return claim, holdfast.OK
+}
+
+// checkClaim is the part of checkRefund that needs only the date of the order that has paid, which is in the slot payer.
+func (m *Machine) checkClaim(c *command.Refund, claim *RefundClaim, payer uint32) (plan refundPlan, _ holdfast.Outcome) {
+	amount := c.Amount.AmountMinor
+	o := m.state.orders.At(payer)
 	manual := manualReference(c, o) != ""
 	details := m.state.detailsOf(o)
 	switch {
@@ -95,16 +127,16 @@ func (m *Machine) checkRefund(c *command.Refund) (plan refundPlan, _ holdfast.Ou
 		return plan, holdfast.OrderDisputed
 	// Refuse a manual refund of individual seats if the event was cancelled: the amount that the organizer owes is then
 	// stored as one sum for the whole order.
-	case !inOrder, manual && len(c.Seats) > 0 && details.ManualRefundDue > 0:
+	case !claim.inOrder, manual && len(c.Seats) > 0 && details.ManualRefundDue > 0:
 		return plan, holdfast.SeatNotInOrder
 	case amount > details.RemainingMinor+details.Kept.minor():
 		return plan, holdfast.RefundTooLarge
-	case amount != 0 && paid&^details.Refunded == 0 && m.state.isLedgerFull(o):
+	case amount != 0 && claim.paid&^details.Refunded == 0 && m.state.isLedgerFull(o):
 		return plan, holdfast.LedgerFull
 	}
-	plan = m.state.planRefund(order, paid, amount, c.Reason == holdfast.RefundBuyer && e.paymentRules.KeepFees)
-	plan.named = named
-	plan.selected = selected
+	plan = m.state.planRefund(payer, claim.paid, amount, claim.keepFees)
+	plan.named = claim.named
+	plan.selected = claim.selected
 	return plan, holdfast.OK
 }
 
@@ -195,18 +227,35 @@ func (m *Machine) refundInFull(named uint32, tickets ticketSet, returnSeats bool
 	return plan
 }
 
-// PreviewRefund returns what a refund would do now, or why it would be refused.
-func (m *Machine) PreviewRefund(c *command.Refund) holdfast.RefundPreview {
-	plan, outcome := m.checkRefund(c)
+// PreviewRefund returns what a refund would do now, or why it would be refused. If the order that has paid is of a date that
+// this machine lacks, because one of the two is offloaded, it returns a claim instead. Give that to PreviewClaim of the
+// machine that has the date.
+func (m *Machine) PreviewRefund(c *command.Refund) (holdfast.RefundPreview, *RefundClaim) {
+	claim, outcome := m.claimRefund(c)
+	switch {
+	case outcome != holdfast.OK:
+		return holdfast.RefundPreview{Refused: outcome}, nil
+	case m.event(claim.Event) == nil:
+		return holdfast.RefundPreview{}, &claim
+	}
+	return m.PreviewClaim(c, &claim), nil
+}
+
+// PreviewClaim completes PreviewRefund.
+func (m *Machine) PreviewClaim(c *command.Refund, claim *RefundClaim) holdfast.RefundPreview {
+	e, slot, outcome := m.findOrder(claim.Event, claim.payer)
+	var plan refundPlan
+	if outcome == holdfast.OK {
+		plan, outcome = m.checkClaim(c, claim, m.state.holds.At(slot).Order)
+	}
 	if outcome != holdfast.OK {
 		return holdfast.RefundPreview{Refused: outcome}
 	}
-	named := m.state.orders.At(plan.named)
 	return holdfast.RefundPreview{
 		Entry:     m.state.entryView(m.state.orders.At(plan.order), &plan.after.quote, &plan.entry),
-		Tickets:   (plan.selected & m.state.ownTickets(named)).numbers(),
+		Tickets:   claim.own.numbers(),
 		KeptMinor: plan.kept,
-		Currency:  m.event(c.Event).spec.Currency,
+		Currency:  e.spec.Currency,
 	}
 }
 

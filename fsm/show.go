@@ -6,6 +6,7 @@ package fsm
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"slices"
 
@@ -164,4 +165,49 @@ func (m *Machine) showCanBeOffloaded(e *event) bool {
 	dates := m.state.showOf(e)
 	goesOn := func(date *event) bool { return !date.isFinished() }
 	return !slices.ContainsFunc(dates, goesOn) && !slices.ContainsFunc(dates, m.mustStayInMemory)
+}
+
+// OpenOtherDates tells the view how to reach a date that it lacks, because that date or the view's own is offloaded. open
+// returns a view that has the date, which this view releases, or nil if it fails. Without it, such dates are left out.
+func (sv *StateView) OpenOtherDates(open func(holdfast.EventID) *StateView) { sv.openDate = open }
+
+// dates yields each of the dates with the state that has it. That state is valid only until the next date.
+func (sv *StateView) dates(ids []holdfast.EventID) iter.Seq2[*state, *event] {
+	return func(yield func(*state, *event) bool) {
+		for _, id := range ids {
+			if e := sv.event(id); e != nil {
+				if !yield(&sv.state, e) {
+					return
+				}
+				continue
+			}
+			if sv.openDate == nil {
+				continue
+			}
+			other := sv.openDate(id)
+			if other == nil {
+				continue
+			}
+			e := other.event(id)
+			more := e == nil || yield(&other.state, e)
+			other.Release()
+			if !more {
+				return
+			}
+		}
+	}
+}
+
+// payingDates returns the event and the other dates whose orders have paid for some of its tickets.
+func (s *state) payingDates(e *event) []holdfast.EventID {
+	dates := []holdfast.EventID{e.id}
+	if len(e.life.Moves) == 0 {
+		return dates
+	}
+	for _, o := range s.ordersOf(e) {
+		if o.Kind == holdfast.SoldByMove && !slices.Contains(dates, s.linkToPayer(o).Event) {
+			dates = append(dates, s.linkToPayer(o).Event)
+		}
+	}
+	return dates
 }

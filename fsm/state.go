@@ -267,8 +267,9 @@ type event struct {
 
 	units seating.Inventory // each unit's state and the hold that owns it
 
-	scans    container.Slab[scanRecord] // in the order of arrival
-	scanByID container.Index            // derived from scans; a StateView must not use it
+	scans        container.Slab[scanRecord] // in the order of arrival
+	scanByID     container.Index            // derived from scans; a StateView must not use it
+	unknownScans int                        // scans of tickets that the event does not have; derived
 
 	activity activity.Activity // abandoned holds and the queue's length over time, for the dashboard
 

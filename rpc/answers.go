@@ -29,6 +29,7 @@ var nodeAnswers = query.Table(
 	query.Answer(query.Event, (*reading).event),
 	query.Answer(query.Plan, (*reading).plan),
 	query.Answer(query.WishChoices, (*reading).wishChoices),
+	query.Answer(query.RefundPreview, (*reading).refundPreview),
 	query.Answer(query.Sales, (*reading).sales),
 	query.Answer(query.Takings, (*reading).takings),
 	query.Answer(query.Ledger, (*reading).ledger),

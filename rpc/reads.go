@@ -170,7 +170,7 @@ func (r *reading) answer(c *query.Call, send func(any) error) (err error) {
 			return err
 		}
 		defer view.Release()
-		return view.Answer(c, send)
+		return r.answerFromView(view, c, send)
 	case c.Is(query.OfDirectory):
 		r.at, err = r.node.ReadDirectory(r.ctx, c.Stale, func(m *directory.Machine) { answerErr = m.Answer(c, keep) })
 	default:

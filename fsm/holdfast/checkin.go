@@ -19,6 +19,9 @@ const (
 	// each, and the event's limit does not apply to the first scan of a valid ticket.
 	ScansPerTicketMax = 200
 	ScansPerEventMax  = 1 << 21
+	// UnknownScansMax limits an event's recorded scans of tickets that it does not have. Further ones get their verdict,
+	// but no record.
+	UnknownScansMax = 1000
 	// DoorsMax is the maximum length of Attendance.Doors.
 	DoorsMax = 256
 )

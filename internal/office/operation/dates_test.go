@@ -2,12 +2,19 @@ package operation
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 func TestRefusalsAndChecksOfAShowSayWhatToDo(t *testing.T) {
@@ -46,5 +53,61 @@ func TestRefusalsAndChecksOfAShowSayWhatToDo(t *testing.T) {
 	do(s, organizer.CreateWebhook, organizer.WebhookSettings{URL: "https://shop.example.org"})
 	if before || !advised() {
 		t.Errorf("advice on webhooks: %t without one, %t with one", before, advised())
+	}
+}
+
+func TestReadsThatSpanDatesAreTheSameWhenThoseAreOffloaded(t *testing.T) {
+	for _, order := range [][]string{{"may", "june"}, {"june", "may"}} {
+		s := newShop(t)
+		do(s, organizer.CreateEvent, organizer.EventFile{File: strings.Replace(galaFile, "starts: 2091-05-02 21:00",
+			"dates: [{name: may, starts: 2091-05-02 21:00}, {name: june, starts: 2091-06-02 21:00}]", 1)})
+		for _, date := range order {
+			do(s, organizer.OpenSale, organizer.EventAction{Event: date})
+			s.must(conn.Of(s.client).Send(s.Context(), client.Named(date),
+				&command.PutCodes{Codes: []holdfast.AccessCode{{1}}}))
+		}
+		held, err := s.client.Hold(s.Context(), client.HoldRequest{Event: client.Named("may"), Buyer: holdfast.BuyerID{1},
+			Selections: []client.Selection{client.Best{Count: 1}}, Code: holdfast.AccessCode{1}})
+		s.must(err)
+		paid, err := s.client.Sell(s.Context(), client.SellRequest{Event: client.Named("may"), Hold: held.ID,
+			SaleKind: holdfast.SoldByCard, Amount: held.Total()})
+		s.must(err)
+		moved := do(s, organizer.MoveTickets, organizer.MoveRequest{
+			OrderAction: organizer.OrderAction{Event: "may", Order: paid.Code.String()},
+			Date:        "june",
+		})
+		movedID, err := holdfast.ParseOrderID(moved.Order)
+		s.must(err)
+
+		june := client.Named("june")
+		read := func() string {
+			preview, err := conn.Ask(s.Context(), s.client, june, query.RefundPreview,
+				command.Refund{Order: movedID, Reason: holdfast.RefundBuyer})
+			s.must(err)
+			affected, err := conn.Ask(s.Context(), s.client, june, query.Affected, query.None{})
+			s.must(err)
+			progress, err := conn.Ask(s.Context(), s.client, june, query.Progress, query.None{})
+			s.must(err)
+			uses := uint32(0)
+			for code, err := range conn.Items(s.Context(), s.client, june, query.Codes, query.None{}) {
+				s.must(err)
+				uses += code.Uses
+			}
+			return fmt.Sprint(preview.Entry.AmountMinor, preview.Tickets, affected.ByHandMinor, progress.PaidElsewhere, uses)
+		}
+		const want = "2000 [1] 2000 1 1"
+		if got := read(); got != want {
+			t.Fatalf("in memory: %s, want %s", got, want)
+		}
+		for _, date := range order {
+			do(s, organizer.CloseSale, organizer.EventAction{Event: date})
+		}
+		s.cluster.SetWall(time.Date(2091, 7, 1, 0, 0, 0, 0, time.UTC))
+		for _, date := range order {
+			s.must(admin.Of(s.client).OffloadEvent(s.Context(), client.Named(date)))
+			if got := read(); got != want {
+				t.Errorf("of %v, after the offload of %s: %s, want %s", order, date, got, want)
+			}
+		}
 	}
 }

@@ -170,6 +170,18 @@ func HasKey(cmd []byte) bool { return cmd[0]&keyFlag != 0 }
 // KeyOf returns the idempotency key of a command for which HasKey is true.
 func KeyOf(cmd []byte) holdfast.IdempotencyKey { return holdfast.IdempotencyKey(cmd[headerBytes:]) }
 
+// IntentOf returns the kind of an encoded command, and a hash of its event and its body. So the hash is equal for commands
+// that say the same, whatever their ids and idempotency keys. Bytes that are too short for a command give zeros.
+func IntentOf(cmd []byte) (Kind, [16]byte) {
+	if len(cmd) < headerBytes || len(cmd) < bodyOffset(cmd) {
+		return 0, [16]byte{}
+	}
+	hash := sha256.New()
+	hash.Write(binary.LittleEndian.AppendUint32(nil, uint32(EventOf(cmd))))
+	hash.Write(cmd[bodyOffset(cmd):])
+	return KindOf(cmd), [16]byte(hash.Sum(nil))
+}
+
 // RequestFingerprint returns a hash of an encoded command that leaves out the command's id and event. It is for
 // comparing commands that have the same idempotency key but different ids. Visitors choose both the key and the
 // contents, so the hash is cryptographic: the first half of a SHA-256.

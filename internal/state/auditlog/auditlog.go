@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
@@ -29,6 +30,10 @@ type Record struct {
 //
 // Each organization has two shares of the log, one for changes and one for refused commands. A new record displaces only
 // records of its own share, so that nobody can push out the records of others, and refusals cannot push out changes.
+//
+// Within a share, the records of one author and one kind of command are a group. A full share takes from its largest
+// group, so a flood soon displaces only itself. A command that is repeated, or that flips something back and forth, cannot
+// even fill a share: see repeatBytesMax.
 type Log struct {
 	shares []share // sorted by compare; none is empty
 	bytes  int     // sum over the shares
@@ -37,9 +42,20 @@ type Log struct {
 
 type share struct {
 	organization string
-	outcome      int       // 0 for changes, 1 for refusals
-	records      []ordered // oldest first
-	bytes        int       // approximate memory used by the records
+	outcome      int     // 0 for changes, 1 for refusals
+	groups       []group // sorted by compare; none is empty
+	bytes        int     // sum over the groups
+}
+
+type group struct {
+	author  string
+	kind    command.Kind
+	records []ordered // oldest first
+	bytes   int       // approximate memory used by the records
+}
+
+func (g group) compare(other group) int {
+	return cmp.Or(cmp.Compare(g.author, other.author), cmp.Compare(g.kind, other.kind))
 }
 
 // ordered is a record with its place in the whole log. Record.Index cannot serve, because an event that moves brings
@@ -47,18 +63,23 @@ type share struct {
 type ordered struct {
 	*Record
 	number uint64
+	intent [16]byte // equal for commands that say the same
 }
 
 func (s share) compare(other share) int {
 	return cmp.Or(cmp.Compare(s.organization, other.organization), cmp.Compare(s.outcome, other.outcome))
 }
 
-// Limits of a log. When one is reached, the oldest records are removed.
+// Limits of a log. When one is reached, old records are removed.
 const (
 	RecordsMax = 10_000  // of one share
 	BytesMax   = 8 << 20 // of one share
 	// AllBytesMax limits all shares together. The largest share loses records first.
 	AllBytesMax = 6 * BytesMax
+
+	// repeatBytesMax limits the records of a group whose commands say the same: to 100 small ones, and at least two. The
+	// earliest and the latest stay.
+	repeatBytesMax = 100 * recordBytesMin
 
 	// recordBytesMin is the least that a record counts, so that AllBytesMax also limits the number of records.
 	recordBytesMin = BytesMax / RecordsMax
@@ -74,8 +95,30 @@ func (r *Record) bytes() int {
 	return max(recordOverhead+len(r.Author)+len(r.Command)+len(r.Before), recordBytesMin)
 }
 
-// Add appends a record, and drops the oldest ones if the log exceeds its limits.
+// Add appends a record, and drops others if the log exceeds its limits.
 func (l *Log) Add(r *Record) {
+	at, in := l.append(r)
+	s := &l.shares[at]
+	l.dropRepeats(s, in)
+	for s.bytes > BytesMax || s.count() > RecordsMax {
+		l.dropFromLargestGroup(s)
+	}
+	for l.bytes > AllBytesMax {
+		largest := 0
+		for i := range l.shares {
+			if l.shares[i].bytes > l.shares[largest].bytes {
+				largest = i
+			}
+		}
+		l.dropFromLargestGroup(&l.shares[largest])
+		if len(l.shares[largest].groups) == 0 {
+			l.shares = slices.Delete(l.shares, largest, largest+1)
+		}
+	}
+}
+
+// append adds a record, and returns the indexes of its share and its group.
+func (l *Log) append(r *Record) (at, in int) {
 	key := share{organization: r.Organization}
 	if r.Outcome != holdfast.OK {
 		key.outcome = 1
@@ -86,31 +129,74 @@ func (l *Log) Add(r *Record) {
 	}
 	s := &l.shares[at]
 	l.added++
-	s.records = append(s.records, ordered{r, l.added})
-	s.bytes = s.bytes + r.bytes()
-	l.bytes = l.bytes + r.bytes()
-	for len(s.records) > 1 && (len(s.records) > RecordsMax || s.bytes > BytesMax) {
-		l.dropOldest(at)
+	kind, intent := command.IntentOf(r.Command)
+	in, found = slices.BinarySearchFunc(s.groups, group{author: r.Author, kind: kind}, group.compare)
+	if !found {
+		s.groups = slices.Insert(s.groups, in, group{author: r.Author, kind: kind})
 	}
-	for l.bytes > AllBytesMax {
-		largest := 0
-		for i := range l.shares {
-			if l.shares[i].bytes > l.shares[largest].bytes {
-				largest = i
+	g := &s.groups[in]
+	g.records = append(g.records, ordered{r, l.added, intent})
+	g.bytes += r.bytes()
+	s.bytes += r.bytes()
+	l.bytes += r.bytes()
+	return at, in
+}
+
+func (s *share) count() (records int) {
+	for i := range s.groups {
+		records += len(s.groups[i].records)
+	}
+	return records
+}
+
+// dropRepeats applies repeatBytesMax to the latest record of a group.
+func (l *Log) dropRepeats(s *share, in int) {
+	for {
+		records := s.groups[in].records
+		intent := records[len(records)-1].intent
+		var same []int
+		size := 0
+		for i := range records {
+			if records[i].intent == intent {
+				same = append(same, i)
+				size += records[i].bytes()
 			}
 		}
-		l.dropOldest(largest)
+		if len(same) <= 2 || size <= repeatBytesMax {
+			return
+		}
+		l.drop(s, in, same[len(same)/2])
 	}
 }
 
-func (l *Log) dropOldest(at int) {
-	s := &l.shares[at]
-	size := s.records[0].bytes()
-	s.records = s.records[1:]
-	s.bytes = s.bytes - size
-	l.bytes = l.bytes - size
-	if len(s.records) == 0 {
-		l.shares = slices.Delete(l.shares, at, at+1)
+// dropFromLargestGroup drops the oldest record of the share's largest group. Of equal groups, the one with the oldest
+// record loses it.
+func (l *Log) dropFromLargestGroup(s *share) {
+	largest := 0
+	for i := range s.groups {
+		g := &s.groups[i]
+		other := &s.groups[largest]
+		if g.bytes > other.bytes || g.bytes == other.bytes && g.records[0].number < other.records[0].number {
+			largest = i
+		}
+	}
+	l.drop(s, largest, 0)
+}
+
+// drop removes one record of a group.
+func (l *Log) drop(s *share, in, index int) {
+	g := &s.groups[in]
+	size := g.records[index].bytes()
+	if index == 0 {
+		g.records = g.records[1:]
+	} else {
+		g.records = slices.Concat(g.records[:index], g.records[index+1:])
+	}
+	g.bytes -= size
+	s.bytes -= size
+	l.bytes -= size
+	if len(g.records) == 0 {
+		s.groups = slices.Delete(s.groups, in, in+1)
 	}
 }
 
@@ -118,7 +204,9 @@ func (l *Log) dropOldest(at int) {
 func (l *Log) Records() (records []*Record) {
 	var all []ordered
 	for _, s := range l.shares {
-		all = append(all, s.records...)
+		for _, g := range s.groups {
+			all = append(all, g.records...)
+		}
 	}
 	slices.SortFunc(all, func(a, b ordered) int { return cmp.Compare(a.number, b.number) })
 	for _, r := range all {
@@ -129,7 +217,11 @@ func (l *Log) Records() (records []*Record) {
 
 // Freeze returns a read-only copy of the log that later calls of Add do not affect.
 func (l *Log) Freeze() Log {
-	return Log{shares: slices.Clone(l.shares), bytes: l.bytes, added: l.added}
+	frozen := Log{shares: slices.Clone(l.shares), bytes: l.bytes, added: l.added}
+	for i := range frozen.shares {
+		frozen.shares[i].groups = slices.Clone(frozen.shares[i].groups)
+	}
+	return frozen
 }
 
 // Write writes the records to a snapshot, oldest first.
@@ -158,16 +250,16 @@ func (l *Log) Read(f *frame.Reader) {
 	for range f.Count("audit records", AllBytesMax/recordBytesMin) {
 		r := &Record{Index: f.U64(), WallMs: int64(f.U64()), Outcome: holdfast.Outcome(f.U8())}
 		author := f.Count("bytes of an author", authorBytesMax)
-		command := f.Count("bytes of a command", BytesMax)
+		cmd := f.Count("bytes of a command", BytesMax)
 		before := f.Count("bytes of a command", BytesMax)
 		r.Author = string(f.Long(author))
-		r.Command = f.Long(command)
+		r.Command = f.Long(cmd)
 		r.Before = f.Long(before)
 		r.Organization = string(f.Long(f.Count("bytes of an organization", holdfast.NameBytesMax)))
 		if f.Failed() {
 			return
 		}
-		l.Add(r)
+		l.append(r) // the log was within its limits
 	}
 }
 

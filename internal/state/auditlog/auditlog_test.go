@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 func TestRecordsDisplaceOnlyTheirOwnShare(t *testing.T) {
@@ -16,17 +17,58 @@ func TestRecordsDisplaceOnlyTheirOwnShare(t *testing.T) {
 		l.Add(r)
 	}
 	view := l.Freeze()
-	large := make([]byte, holdfast.SpecBytesMax)
-	for range 20 {
-		l.Add(&Record{Organization: "acme", Outcome: holdfast.EventChanged, Command: large})
+	for i := range 20 {
+		l.Add(&Record{Organization: "acme", Outcome: holdfast.EventChanged, Command: large(i)})
 	}
 	if l.bytes > BytesMax+len(kept)*recordBytesMin {
 		t.Errorf("one share has grown to %d bytes", l.bytes)
 	}
 	for i := range 200 { // more organizations than the log has room for
-		l.Add(&Record{Organization: fmt.Sprint("rival-", i%20), Outcome: holdfast.OK, Command: large})
+		l.Add(&Record{Organization: fmt.Sprint("rival-", i%20), Outcome: holdfast.OK, Command: large(i)})
 	}
 	if !slices.Equal(l.Records()[:len(kept)], kept) || !slices.Equal(view.Records(), kept) || l.bytes > AllBytesMax {
 		t.Errorf("the log has %d bytes, and begins with %+v", l.bytes, l.Records()[0].Organization)
+	}
+}
+
+// large returns a command of a MiB that differs from the others.
+func large(i int) []byte { return append(make([]byte, holdfast.SpecBytesMax), byte(i)) }
+
+// recordOf returns a record of acme, whose command has the id and the idempotency key n.
+func recordOf(author string, n int, c command.Command) *Record {
+	*c.Head() = command.Header{Event: 7, ID: holdfast.CommandID{byte(n), byte(n >> 8)}}
+	if command.KindOfCommand(c).CanHaveKey() {
+		c.Head().IdempotencyKey = holdfast.IdempotencyKey{1, byte(n), byte(n >> 8)}
+	}
+	return &Record{Organization: "acme", Author: author, Outcome: holdfast.OK, Command: command.Encode(c)}
+}
+
+func TestAFloodDoesNotPushOutEarlierRecords(t *testing.T) {
+	seat := func(n int) []holdfast.SeatIndex { return []holdfast.SeatIndex{holdfast.SeatIndex(n)} }
+	for name, flood := range map[string]struct {
+		command func(n int) command.Command
+		keptMax int
+	}{
+		"one undo":       {func(int) command.Command { return &command.UndoScan{Scan: holdfast.ScanID{1}} }, 100},
+		"back and forth": {func(n int) command.Command { return &command.Block{Seats: seat(1), Unblock: n%2 == 0} }, 200},
+		"always another": {func(n int) command.Command {
+			return &command.UndoScan{Scan: holdfast.ScanID{1, byte(n), byte(n >> 8)}}
+		}, RecordsMax},
+	} {
+		var l Log
+		earlier := []*Record{recordOf("acme/owner@example.org", 0, &command.UndoScan{Scan: holdfast.ScanID{1}}),
+			recordOf("acme/door@example.org", 0, &command.Block{Seats: seat(2)})}
+		for _, r := range earlier {
+			l.Add(r)
+		}
+		var last *Record
+		for n := range RecordsMax + 10 {
+			last = recordOf("acme/door@example.org", n, flood.command(n))
+			l.Add(last)
+		}
+		kept := l.Records()
+		if !slices.Equal(kept[:len(earlier)], earlier) || kept[len(kept)-1] != last || len(kept) > len(earlier)+flood.keptMax {
+			t.Errorf("%s: %d records are kept, and the first is by %s", name, len(kept), kept[0].Author)
+		}
 	}
 }

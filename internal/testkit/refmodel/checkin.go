@@ -77,6 +77,10 @@ func (m *model) scan(e *modelEvent, c *command.Scan) holdfast.Outcome {
 		}
 	}
 	if !repeated {
+		unknown := filter(e.scans, func(other *modelScan) bool { return other.ticket == nil })
+		if s.ticket == nil && len(unknown) >= m.limits.unknownScans {
+			return holdfast.OK
+		}
 		if !m.hasRoomFor(e, s) {
 			return holdfast.ScansFull
 		}
@@ -84,6 +88,16 @@ func (m *model) scan(e *modelEvent, c *command.Scan) holdfast.Outcome {
 	}
 	e.updatePresence(s.ticket)
 	return holdfast.OK
+}
+
+// unrecordedScan returns the answer to a scan of an unknown ticket for which the event had no room.
+func (m *model) unrecordedScan(c *command.Scan) *holdfast.Scan {
+	verdict := holdfast.ScanWrongEvent
+	if c.Ticket.Event == 0 || c.Ticket.Event == c.Event {
+		verdict = holdfast.ScanUnknown
+	}
+	return &holdfast.Scan{ID: c.Scan, Ticket: c.Ticket, Door: c.Door, Out: c.Out, At: holdfast.WallTime(m.wallMs),
+		Verdict: verdict}
 }
 
 func (m *model) hasRoomFor(e *modelEvent, s *modelScan) bool {

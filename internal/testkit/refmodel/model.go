@@ -57,7 +57,7 @@ type model struct {
 }
 
 // modelLimits has the sizes of the shard's tables.
-type modelLimits struct{ outcomes, events, pictures, codes, joinBatches, waitlist, scans int }
+type modelLimits struct{ outcomes, events, pictures, codes, joinBatches, waitlist, scans, unknownScans int }
 
 // modelOutcome is one record of the deduplication table.
 type modelOutcome struct {

@@ -52,6 +52,9 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 		if r.Outcome == holdfast.OK {
 			r.Scan = e.scanView(c.Scan)
 		}
+		if r.Outcome == holdfast.OK && r.Scan == nil && e != nil {
+			r.Scan = m.unrecordedScan(c)
+		}
 	case *command.UndoScan:
 		if r.Outcome == holdfast.OK {
 			r.Scan = e.scanView(c.Scan)

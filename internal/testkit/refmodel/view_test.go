@@ -16,13 +16,14 @@ import (
 // modelFor returns the model of an empty machine with the given configuration.
 func modelFor(cfg fsm.Config) *model {
 	return newModel(cfg.Shard, modelLimits{
-		outcomes:    cmp.Or(cfg.OutcomesMax, fsm.OutcomesMaxDefault),
-		events:      cmp.Or(cfg.TablesMax, holdfast.EventsInMemoryMax),
-		pictures:    cmp.Or(cfg.TablesMax-min(cfg.TablesMax, 1), 128),
-		codes:       cmp.Or(cfg.TablesMax, holdfast.CodesPerEventMax),
-		scans:       cmp.Or(4*cfg.TablesMax, holdfast.ScansPerEventMax),
-		joinBatches: cmp.Or(cfg.TablesMax, holdfast.JoinBatchesMax),
-		waitlist:    cmp.Or(cfg.TablesMax, holdfast.WaitlistMax),
+		outcomes:     cmp.Or(cfg.OutcomesMax, fsm.OutcomesMaxDefault),
+		events:       cmp.Or(cfg.TablesMax, holdfast.EventsInMemoryMax),
+		pictures:     cmp.Or(cfg.TablesMax-min(cfg.TablesMax, 1), 128),
+		codes:        cmp.Or(cfg.TablesMax, holdfast.CodesPerEventMax),
+		unknownScans: cmp.Or(cfg.TablesMax, holdfast.UnknownScansMax),
+		scans:        cmp.Or(4*cfg.TablesMax, holdfast.ScansPerEventMax),
+		joinBatches:  cmp.Or(cfg.TablesMax, holdfast.JoinBatchesMax),
+		waitlist:     cmp.Or(cfg.TablesMax, holdfast.WaitlistMax),
 	})
 }
 
