@@ -129,7 +129,8 @@ func TestScansOfInventedTicketsAreNotAllStored(t *testing.T) {
 	invented := holdfast.TicketRef{Order: code.Order, Number: 9}
 	var flood []command.Command
 	for n := range holdfast.UnknownScansMax + 50 {
-		flood = append(flood, &command.Scan{Scan: holdfast.ScanID{1, byte(n), byte(n >> 8)}, Ticket: invented})
+		flood = append(flood, &command.Scan{Scan: holdfast.ScanID{1, byte(n), byte(n >> 8)}, Ticket: invented,
+			Door: "North"})
 	}
 	s.entry(1, flood...)
 	s.compareWithRestored()

@@ -73,8 +73,8 @@ func ParsePlan(name string, text []byte) (*Plan, error) {
 func readPlanFile(name string, text []byte, tiers []eventspec.Tier) (*reader, *planFile) {
 	f := &reader{name: name, root: &yaml.Node{}, fileFields: map[string]string{}}
 	in := &planFile{}
-	var doc yaml.Node
-	if err := yaml.Unmarshal(text, &doc); err != nil || len(doc.Content) == 0 {
+	doc, err := parseYAML(text)
+	if err != nil || len(doc.Content) == 0 {
 		f.addError("", "the file is empty or no YAML: %v", err)
 		return f, in
 	}

@@ -126,8 +126,8 @@ func ParseIn(folder fs.FS, name string, text []byte) (File, error) {
 	if len(text) > BytesMax {
 		return File{}, invalidFile(fmt.Errorf("%s: %d bytes, at most %d", name, len(text), BytesMax))
 	}
-	var doc yaml.Node
-	if err := yaml.Unmarshal(text, &doc); err != nil {
+	doc, err := parseYAML(text)
+	if err != nil {
 		return File{}, invalidFile(fmt.Errorf("%s: %w", name, err))
 	}
 	if len(doc.Content) == 0 {
@@ -140,9 +140,21 @@ func ParseIn(folder fs.FS, name string, text []byte) (File, error) {
 // of the fields that occur only in event files, so a single misspelt field does not get a file skipped. Invalid YAML
 // also counts as an event file, so that its syntax error is reported.
 func LooksLikeEvent(text []byte) bool {
-	var top struct{ Currency, Starts, Dates, Venue, Checkout any }
-	return yaml.Unmarshal(text, &top) != nil ||
-		top.Currency != nil || top.Starts != nil || top.Dates != nil || top.Venue != nil || top.Checkout != nil
+	doc, err := parseYAML(text)
+	if err != nil || len(doc.Content) == 0 {
+		return err != nil
+	}
+	top := doc.Content[0]
+	if top.Kind != yaml.MappingNode {
+		return top.ShortTag() != "!!null"
+	}
+	for i := 0; i+1 < len(top.Content); i += 2 {
+		switch top.Content[i].Value {
+		case "currency", "starts", "dates", "venue", "checkout":
+			return true
+		}
+	}
+	return false
 }
 
 // Build checks an event that does not refer to files, and returns it as Parse would. Errors name fields by their keys

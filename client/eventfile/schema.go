@@ -86,13 +86,18 @@ func (f *reader) value(n *yaml.Node, path []string) any {
 		f.tooLarge = true
 		return nil
 	}
-	switch n = resolve(n); n.Kind {
+	n = resolve(n)
+	if entries := entriesOf(n); entries > entriesMax {
+		f.addError(strings.Join(path, "."), "%d entries, at most %d", entries, entriesMax)
+		return nil
+	}
+	switch n.Kind {
 	case yaml.MappingNode:
 		m := map[string]any{}
 		lines := map[string]int{}
 		for i := 0; i+1 < len(n.Content); i += 2 {
 			key := n.Content[i]
-			if line := lines[key.Value]; line != 0 {
+			if line := lines[key.Value]; line != 0 && len(f.errs) < errorsKeptMax {
 				_, _, field := f.find(path)
 				message := fmt.Sprintf("is already set in line %d", line)
 				f.errs = append(f.errs,
@@ -120,11 +125,21 @@ func (f *reader) value(n *yaml.Node, path []string) any {
 	return n.Value
 }
 
+func entriesOf(n *yaml.Node) int {
+	if n.Kind == yaml.MappingNode {
+		return len(n.Content) / 2
+	}
+	return len(n.Content)
+}
+
 // The pattern matches plain decimal numbers. It rejects leading zeros, because YAML reads 010 as octal.
 var number = regexp.MustCompile(`^-?(0|[1-9][0-9_]*)(\.[0-9]+)?$`)
 
 // addSchemaError translates a schema validation error into readable messages with line numbers, and records them.
 func (f *reader) addSchemaError(e *jsonschema.ValidationError) {
+	if len(f.errs) >= errorsKeptMax {
+		return
+	}
 	n, line, field := f.find(e.InstanceLocation)
 	add := func(field, format string, args ...any) *FieldError {
 		added := &FieldError{File: f.name, Line: line, Field: field, Message: fmt.Sprintf(format, args...)}
@@ -135,7 +150,7 @@ func (f *reader) addSchemaError(e *jsonschema.ValidationError) {
 	switch k := e.ErrorKind.(type) {
 	case *kind.AdditionalProperties:
 		known := slices.Sorted(maps.Keys(schemaAt(e.SchemaURL).Properties))
-		for _, name := range k.Properties {
+		for _, name := range k.Properties[:min(len(k.Properties), errorsKeptMax)] {
 			_, line, _ = f.find(append(slices.Clone(e.InstanceLocation), name))
 			add(join(field, name), "no such field%s", suggest.DidYouMean(name, known))
 		}

@@ -1,32 +1,33 @@
 package eventfile
 
 import (
-	"runtime"
 	"strings"
 	"testing"
 )
 
-// Organizers upload event files to a frontend, so a few lines must not stand for gigabytes.
-func TestRangesAreLimitedBeforeTheyAreExpanded(t *testing.T) {
-	const head = "name: a\ncurrency: eur\ntiers: [{name: t, price: 1}]\nsections:\n- {name: S, tier: t, "
-	for _, c := range []struct{ text, field, message string }{
-		{`at: [0, 0], rows: "1-60000 x 4000"}`, "sections[0]", "seats in total"},
-		{`rows: "` + strings.Repeat("1-60000 x 1, ", 500) + `A x 1"}`, "sections[0]", "rows in total"},
-		{`at: [0, 0], rows: "A x many"}`, "sections[0].rows", "not a number"},
-		{`rows: "1-1000 x 1"}` + "\nallocations: [{name: x, seats: [" + strings.Repeat("{section: S}, ", 9000) + "]}]",
-			"allocations[0].seats[65]", "ranges of seats"},
-	} {
-		var before, after runtime.MemStats
-		runtime.ReadMemStats(&before)
-		_, err := Parse("a.yaml", []byte(head+c.text))
-		runtime.ReadMemStats(&after)
-		all := Errors(err)
-		if len(all) != 1 || all[0].Field != c.field ||
-			!strings.Contains(all[0].Message, c.message) {
-			t.Errorf("%.40s: %v", c.text, err)
+// The text ends in a syntax error, so any other message shows that the parser has not seen it.
+func TestValuesAreCountedBeforeTheyAreParsed(t *testing.T) {
+	text := []byte("tiers: [" + strings.Repeat("a,", valuesMax+1))
+	_, eventErr := Parse("event.yaml", text)
+	_, planErr := ParsePlan("plan.yaml", text)
+	for _, err := range []error{eventErr, planErr} {
+		if err == nil || !strings.Contains(err.Error(), "more than 1048576 values") {
+			t.Errorf("%.200v", err)
 		}
-		if used := (after.TotalAlloc - before.TotalAlloc) >> 20; used > 300 {
-			t.Errorf("%.40s: %d MiB", c.text, used)
-		}
+	}
+}
+
+func TestALongListIsRefusedBeforeItsEntriesAreChecked(t *testing.T) {
+	_, err := Parse("event.yaml", []byte("tiers: ["+strings.Repeat("a,", entriesMax+1)+"]"))
+	if all := Errors(err); len(all) != 1 || all[0].Field != "tiers" || all[0].Message != "65537 entries, at most 65536" {
+		t.Errorf("%.300v", err)
+	}
+}
+
+func TestTheEstimateKnowsAliasesFromProse(t *testing.T) {
+	prose := ParseBytes([]byte("description: '*Rock & roll*, at https://example.org/?a=1&b=2'\n"))
+	aliases := ParseBytes([]byte("a: &list [1, 2]\nb: [*list, *list]\n"))
+	if prose > 1<<20 || aliases < 100<<20 {
+		t.Errorf("%d bytes for prose, and %d with aliases", prose, aliases)
 	}
 }

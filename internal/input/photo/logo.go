@@ -12,7 +12,6 @@ import (
 	_ "image/gif" // register the accepted formats
 	"image/png"
 	"io"
-	"sync"
 
 	_ "golang.org/x/image/bmp"
 	_ "golang.org/x/image/tiff"
@@ -26,10 +25,7 @@ const (
 	logoHeightMax = 180
 )
 
-var (
-	errLogoFormat = errors.New("this is not a PNG, JPEG, SVG, WebP, GIF, BMP or TIFF picture, or it is damaged")
-	fittingLogo   sync.Mutex // limits the memory
-)
+var errLogoFormat = errors.New("this is not a PNG, JPEG, SVG, WebP, GIF, BMP or TIFF picture, or it is damaged")
 
 // FitLogo returns a picture as a PNG file that fits a page's header, with its description. The result is upright, has no
 // empty margins, and stays transparent. An SVG file stays as it is, so serve it in a sandbox. Errors are sentences for the
@@ -42,8 +38,6 @@ func FitLogo(data []byte) ([]byte, organization.Logo, error) {
 		}
 		return data, organization.Logo{Hash: hashOf(data), Ink: organization.DarkInk}, nil
 	}
-	fittingLogo.Lock()
-	defer fittingLogo.Unlock()
 	picture, orientation, err := decode(data, errLogoFormat)
 	if err != nil {
 		return nil, organization.Logo{}, err

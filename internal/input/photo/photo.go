@@ -7,8 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"image"
+	"image/color"
 	"image/jpeg"
 	_ "image/png" // register the accepted formats
+	"math"
 
 	"golang.org/x/image/draw"
 	_ "golang.org/x/image/webp"
@@ -28,7 +30,7 @@ var errFormat = errors.New("this is not a JPEG, PNG or WebP picture, or it is da
 
 // Fit returns a JPEG, PNG or WebP picture as a JPEG of at most SideMax pixels on each side and command.PictureBytesMax
 // bytes. It is upright, white where the original is transparent, and has no metadata such as the place of the photo.
-// Errors are sentences for the organizer. A call may need 400 MB for seconds, so limit how many run at once.
+// Errors are sentences for the organizer. A call may take seconds, and needs FitBytes of memory.
 func Fit(data []byte) ([]byte, error) {
 	picture, orientation, err := decode(data, errFormat)
 	if err != nil {
@@ -47,11 +49,43 @@ func Fit(data []byte) ([]byte, error) {
 	}
 }
 
-// decode returns a picture with its Exif orientation, unless it would need too much memory.
-func decode(data []byte, errFormat error) (_ image.Image, orientation int, _ error) {
-	size, _, err := image.DecodeConfig(bytes.NewReader(data))
+// DecodeBytes estimates, from a picture's header, the memory that image.Decode needs for it. It returns 0 for other data.
+func DecodeBytes(data []byte) int64 {
+	size, format, err := image.DecodeConfig(bytes.NewReader(data))
+	if err != nil {
+		return 0
+	}
+	const pngInterlaceAt = 28 // in the chunk IHDR
+	perPixel := int64(4)
+	switch size.ColorModel {
+	case color.RGBA64Model, color.NRGBA64Model, color.Gray16Model, color.CMYKModel:
+		perPixel = 8
+	}
+	switch _, baseline := readJPEGHeader(data); {
+	case format == "jpeg" && !baseline: // all coefficients stay until the last scan
+		perPixel += 11
+	case format == "png" && data[pngInterlaceAt] != 0, format == "webp", format == "tiff": // these hold a second copy
+		perPixel *= 2
+	}
+	return min(int64(size.Width), math.MaxInt32>>4) * min(int64(size.Height), math.MaxInt32>>4) * perPixel
+}
+
+// FitBytes estimates, from a picture's header, the memory that Fit or FitLogo needs for it.
+func FitBytes(data []byte) int64 {
+	size, _, err := checkHeader(data, errFormat)
+	if err != nil {
+		return 0
+	}
+	const resultBytes = 3 * 4 * SideMax * SideMax
+	halves := int64(size.Width) * int64(size.Height) * 4 / 3 // a quarter of the pixels, a sixteenth, and so on
+	return DecodeBytes(data) + halves + resultBytes
+}
+
+// checkHeader returns a picture's size and its Exif orientation, unless it would need too much memory.
+func checkHeader(data []byte, errFormat error) (size image.Config, orientation int, err error) {
+	size, _, err = image.DecodeConfig(bytes.NewReader(data))
 	if err != nil || size.Width < 1 || size.Height < 1 {
-		return nil, 0, errFormat
+		return size, 0, errFormat
 	}
 	orientation, baseline := readJPEGHeader(data)
 	limit := pixelsMax
@@ -59,8 +93,16 @@ func decode(data []byte, errFormat error) (_ image.Image, orientation int, _ err
 		limit = baselinePixelsMax
 	}
 	if size.Width > limit/size.Height {
-		return nil, 0, fmt.Errorf("the picture has %d × %d pixels; save it with at most %d megapixels",
+		return size, 0, fmt.Errorf("the picture has %d × %d pixels; save it with at most %d megapixels",
 			size.Width, size.Height, limit/1_000_000)
+	}
+	return size, orientation, nil
+}
+
+// decode returns a picture that checkHeader accepts, with its Exif orientation.
+func decode(data []byte, errFormat error) (_ image.Image, orientation int, err error) {
+	if _, orientation, err = checkHeader(data, errFormat); err != nil {
+		return nil, 0, err
 	}
 	picture, _, err := image.Decode(bytes.NewReader(data))
 	if err != nil || picture.Bounds().Empty() {

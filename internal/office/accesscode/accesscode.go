@@ -83,6 +83,17 @@ type LineError struct {
 
 func (e *LineError) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.Problem) }
 
+// BytesPerCode is about the memory that a code of a list takes while the list is read or stored.
+const BytesPerCode = 160
+
+// ReadBytes estimates the memory that Read needs for a text.
+func ReadBytes(text string) int64 {
+	const bytesPerCell = 64
+	lines := max(strings.Count(text, "\n"), strings.Count(text, "\r"))
+	cells := strings.Count(text, ",") + strings.Count(text, ";") + strings.Count(text, "\t")
+	return int64(min(lines, holdfast.CodesPerEventMax)*BytesPerCode + cells*bytesPerCell + 2*len(text))
+}
+
 // Read reads codes from the first column of a text or CSV file. heading is the number of a line that it skipped as the
 // column's heading, or 0. A bad code gives a *LineError.
 func Read(in io.Reader) (codes []string, heading int, err error) {

@@ -8,10 +8,10 @@
 package dashboard
 
 import (
+	"errors"
 	"html/template"
 	"log/slog"
 	"net/http"
-	"sync"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -19,10 +19,11 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
-	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/input/photo"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 )
 
 // Path is the prefix of all URL paths of the dashboard.
@@ -38,6 +39,7 @@ type Config struct {
 	PublicURL string
 	Secure    bool // true if browsers reach the site over HTTPS
 	Log       *slog.Logger
+	Budget    *budget.Budget // the one that the operations use; nil means no limits
 
 	TestMode     bool          // marks every page: payments move no money
 	OfferExample bool          // lets owners publish the example event, which is paid in the sandbox
@@ -58,13 +60,6 @@ type Dashboard struct {
 	mux     *http.ServeMux
 	pages   map[string]*template.Template
 	figures cache.Cache[holdfast.EventID, figuresRead]
-
-	uploads  *operation.Semaphore // limits the editor's forms in memory
-	decoding sync.Mutex           // lets one uploaded file at a time be decoded, which takes many times its size
-
-	// These semaphores limit concurrent requests. staffStreams limits the live-update streams of signed-in users, and
-	// sharedStreams those of people with a read-only link (links.go).
-	staffStreams, sharedStreams *operation.Semaphore
 }
 
 // roles lists the user roles allowed on a route. nil means that the route needs no sign-in.
@@ -229,13 +224,10 @@ var tabs = []tab{
 
 func New(c Config) *Dashboard {
 	d := &Dashboard{
-		Config:        c,
-		mux:           http.NewServeMux(),
-		pages:         parsePages(),
-		staffStreams:  &operation.Semaphore{Max: streamsMax},
-		sharedStreams: &operation.Semaphore{Max: streamsMax},
+		Config: c,
+		mux:    http.NewServeMux(),
+		pages:  parsePages(),
 	}
-	d.uploads = &operation.Semaphore{Max: uploadsMax}
 	for _, r := range d.routes() {
 		d.mux.Handle(r.pattern, d.handler(r))
 	}
@@ -246,7 +238,29 @@ func (d *Dashboard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	http.StripPrefix(Path, d.mux).ServeHTTP(w, r)
 }
 
-// acquire takes one permit of s for the organization of the request's event: see operation.Semaphore.
-func (req *request) acquire(s *operation.Semaphore, what string) (free func(), err error) {
-	return s.Acquire(req.Event.Spec.Organization, what)
+// party returns whose budget the request uses.
+func (req *request) party() budget.Party {
+	return budget.Party{Organization: req.User.Organization}
+}
+
+// compute runs f in a turn of the budget. f must call no operation, because that may need a turn too.
+func (req *request) compute(kind budget.Kind, inputBytes int64, f func() error) error {
+	return req.d.Budget.Do(req.Context(), req.party(), kind, inputBytes, f)
+}
+
+// fit is photo.Fit within the budget.
+func (req *request) fit(data []byte) (fitted []byte, err error) {
+	err = req.compute(budget.Picture, photo.FitBytes(data), func() (err error) {
+		fitted, err = photo.Fit(data)
+		return err
+	})
+	return fitted, err
+}
+
+// messageOf returns what a form says about an error of compute.
+func messageOf(err error) string {
+	if refusal, ok := errors.AsType[*apierror.Error](err); ok {
+		return refusal.Message
+	}
+	return err.Error()
 }

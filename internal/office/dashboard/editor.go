@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 )
 
 // This file has the editor's steps. Package eventform turns a submitted form into an event file, which goes to the
@@ -147,9 +148,7 @@ func nextStep(req *request, saved *eventform.Step) string {
 // submit handles a submitted step, and reports whether it was saved. Otherwise the page shows the form again.
 func (e *editor) submit(req *request) (saved bool) {
 	if e.Step == eventform.Details || e.Step == eventform.ReplaceHall {
-		req.d.decoding.Lock()
 		e.readUploads(req)
-		req.d.decoding.Unlock()
 	}
 	var err error
 	if e.Marked, err = req.markedSeats(e.Spec().FreshLayout()); err != nil {
@@ -163,7 +162,7 @@ func (e *editor) submit(req *request) (saved bool) {
 	if e.Step == eventform.Codes && e.submitAccessCodes(req) {
 		return false
 	}
-	file, ok := e.Build()
+	file, ok := req.build(e.Form)
 	if !ok {
 		return false
 	}
@@ -180,6 +179,17 @@ func (e *editor) submit(req *request) (saved bool) {
 		e.Review.Warnings = append(e.Review.Warnings, e.surprises...)
 	}
 	return err == nil && e.Review == nil
+}
+
+// build is form.Build within the budget.
+func (req *request) build(form *eventform.Form) (file eventfile.File, ok bool) {
+	if err := req.compute(budget.File, form.BuildBytes(), func() error {
+		file, ok = form.Build()
+		return nil
+	}); err != nil {
+		form.Fail("", messageOf(err))
+	}
+	return file, ok
 }
 
 // objection returns the field of the event file that an error of the cluster concerns, if any, and its message.
@@ -336,7 +346,7 @@ func (d *Dashboard) newEvent(req *request) error {
 	}
 	if req.Method == http.MethodPost {
 		form.Read(req.PostForm)
-		if file, ok := form.Build(); ok {
+		if file, ok := req.build(form); ok {
 			file.Spec.Organization = form.Typed("organization")
 			err := d.create(req, file, true)
 			if err == nil {

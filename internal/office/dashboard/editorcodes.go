@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/internal/office/accesscode"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 )
 
 // codesAtOnceMax is how many random codes one form creates. The page lists them all.
@@ -34,16 +35,19 @@ func (e *editor) submitAccessCodes(req *request) (asked bool) {
 	return asked || revoke || create
 }
 
-func (e *editor) readCodes(input string) []string {
-	codes, _, err := accesscode.Read(strings.NewReader(e.Typed(input)))
-	if err != nil {
-		e.Fail(input, err.Error())
+func (e *editor) readCodes(req *request, input string) (codes []string) {
+	text := e.Typed(input)
+	if err := req.compute(budget.File, accesscode.ReadBytes(text), func() (err error) {
+		codes, _, err = accesscode.Read(strings.NewReader(text))
+		return err
+	}); err != nil {
+		e.Fail(input, messageOf(err))
 	}
 	return codes
 }
 
 func (e *editor) createCodes(req *request) {
-	own := e.readCodes("access.own")
+	own := e.readCodes(req, "access.own")
 	n, err := strconv.Atoi(cmp.Or(e.Typed("access.count"), "0"))
 	if err != nil || n < 0 || n > codesAtOnceMax || n == 0 && e.Typed("access.own") == "" {
 		e.Fail("access.count", fmt.Sprintf("give a number from 1 to %s, or your own codes", count(codesAtOnceMax)))
@@ -80,7 +84,7 @@ func (e *editor) createCodes(req *request) {
 }
 
 func (e *editor) revokeCodes(req *request) {
-	codes := e.readCodes("access.revoke")
+	codes := e.readCodes(req, "access.revoke")
 	if len(codes) == 0 {
 		return
 	}

@@ -12,17 +12,18 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/internal/input/photo"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 )
 
 // This file receives the editor's forms, which may be large, and the files in them. Files stay in memory.
 
 const (
 	uploadBytesMax = 24 << 20
-	uploadsMax     = 4 // at once, for one organization
-	uploadTimeout  = 3 * time.Minute
+	// heldPerBodyByte is the memory for a byte of a form: the growing buffer, the file in it, and a copy.
+	heldPerBodyByte = 4
+	uploadTimeout   = 3 * time.Minute
 )
 
 var editorPath = regexp.MustCompile(`^/(new|organization|events/[^/]+/edit)(/|$)`)
@@ -39,9 +40,13 @@ func isEditorForm(r *http.Request, path string) bool {
 	return r.Method == http.MethodPost && r.URL.RawPath == "" && editorPath.MatchString(path)
 }
 
-// receive parses a form of the editor. It returns the function that gives back the permit for its memory.
+// receive parses a form of the editor. It returns the function that gives its memory back to the budget.
 func (req *request) receive() (free func(), err error) {
-	if free, err = req.d.uploads.Acquire(req.User.Organization, "changes of events"); err != nil {
+	size := int64(uploadBytesMax)
+	if req.ContentLength >= 0 {
+		size = min(size, req.ContentLength)
+	}
+	if free, err = req.d.Budget.Begin(req.Context(), req.party(), budget.Upload, size*heldPerBodyByte); err != nil {
 		return nil, err
 	}
 	control := http.NewResponseController(req.w)
@@ -103,7 +108,7 @@ func (req *request) keep(input string, data []byte) string {
 	return req.d.sign(input, data)
 }
 
-// readUploads converts the form's picture and seating plan. The caller holds Dashboard.decoding.
+// readUploads converts the form's picture and seating plan.
 func (e *editor) readUploads(req *request) {
 	e.Picture = req.kept(keptPicture)
 	e.Plan = req.kept(keptPlan)
@@ -113,19 +118,22 @@ func (e *editor) readUploads(req *request) {
 	if files := req.uploaded("picture"); len(files) > 0 {
 		data, err := contentOf(files[0])
 		if err == nil {
-			e.Picture, err = photo.Fit(data)
+			e.Picture, err = req.fit(data)
 		}
 		if err != nil {
-			e.Fail("picture", err.Error())
+			e.Fail("picture", messageOf(err))
 		}
 	}
 	if files := req.uploaded(eventform.PlanKey); len(files) > 0 {
 		data, err := contentOf(files[0])
 		if err == nil {
-			e.Plan, e.surprises, err = eventform.ConvertPlan(files[0].Filename, data)
+			err = req.compute(budget.File, eventform.ConvertBytes(data), func() (err error) {
+				e.Plan, e.surprises, err = eventform.ConvertPlan(files[0].Filename, data)
+				return err
+			})
 		}
 		if err != nil {
-			e.Fail(eventform.PlanKey, err.Error())
+			e.Fail(eventform.PlanKey, messageOf(err))
 		}
 	}
 	e.NewPicture = req.keep(keptPicture, e.Picture)

@@ -15,8 +15,9 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
-	"github.com/holdfast-db/holdfast/internal/input/photo"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 )
 
 // This file lets an owner download an event's file, edit it as text, and upload one.
@@ -42,8 +43,6 @@ func (p *filePage) failWith(req *request, err error) {
 // read parses the submitted text, or the uploaded event file. That can refer only to the files uploaded with it.
 func (p *filePage) read(req *request) (file eventfile.File, ok bool) {
 	const filesMax = 4 // the event, its picture, its description and its plan
-	req.d.decoding.Lock()
-	defer req.d.decoding.Unlock()
 	if req.PostForm.Has("text") {
 		p.Text = strings.ReplaceAll(req.PostFormValue("text"), "\r\n", "\n")
 	}
@@ -58,23 +57,36 @@ func (p *filePage) read(req *request) (file eventfile.File, ok bool) {
 		switch extension := strings.ToLower(path.Ext(upload.Filename)); {
 		case err != nil:
 		case slices.Contains([]string{".jpg", ".jpeg", ".png", ".webp"}, extension):
-			data, err = photo.Fit(data)
+			data, err = req.fit(data)
 		case len(data) > eventfile.BytesMax:
 			err = fmt.Errorf("it has more than %d MB", eventfile.BytesMax>>20)
 		case strings.HasPrefix(http.DetectContentType(data), "image/"):
 			err = errors.New("the name of a picture ends in .jpg, .png or .webp")
-		case extension != ".md" && (len(uploads) == 1 || eventfile.LooksLikeEvent(data)):
-			p.Text = strings.ToValidUTF8(string(data), "?")
+		case extension != ".md":
+			err = req.compute(budget.File, eventfile.ParseBytes(data), func() error {
+				if len(uploads) == 1 || eventfile.LooksLikeEvent(data) {
+					p.Text = strings.ToValidUTF8(string(data), "?")
+				}
+				return nil
+			})
 		}
 		if err != nil {
-			p.fail("%s: %v", upload.Filename, err)
+			p.fail("%s: %s", upload.Filename, messageOf(err))
 		}
 		folder[upload.Filename] = &fstest.MapFile{Data: data}
 	}
 	if p.Mistakes != nil {
 		return file, false
 	}
-	file, err := eventfile.ParseIn(folder, "the file", []byte(p.Text))
+	text := []byte(p.Text)
+	needed := eventfile.ParseBytes(text) + operation.FolderBytes(folder)
+	done, err := req.d.Budget.Begin(req.Context(), req.party(), budget.File, needed)
+	if err != nil {
+		p.fail("%s", messageOf(err))
+		return file, false
+	}
+	defer done()
+	file, err = eventfile.ParseIn(folder, "the file", text)
 	for _, e := range eventfile.Errors(err) {
 		p.fail("%s, line %d: %s: %s", e.File, e.Line, e.Field, e.Message)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 )
 
 // This file has the read-only links: see staff.ReadOnlyLink. A link's URL contains the address of its user, and a MAC.
@@ -94,7 +95,8 @@ func (d *Dashboard) sharedStream(req *request) error {
 	if err != nil {
 		return err
 	}
-	return d.stream(req, d.sharedStreams, page, func() error {
+	viewer := budget.Party{Organization: req.Event.Spec.Organization, Visitors: true}
+	return d.stream(req, viewer, page, func() error {
 		_, err := d.openLink(req)
 		return err
 	})

@@ -16,9 +16,9 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
-	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 )
 
 // This file serves an event's overview page, and the server-sent events that keep the page up to date.
@@ -88,7 +88,7 @@ func (d *Dashboard) overviewPage(req *request) error {
 }
 
 func (d *Dashboard) overviewStream(req *request) error {
-	return d.stream(req, d.staffStreams, req.staffOverview(), func() error { return req.authorize(figureReaders) })
+	return d.stream(req, req.party(), req.staffOverview(), func() error { return req.authorize(figureReaders) })
 }
 
 func (d *Dashboard) showOverview(req *request, page overview) (err error) {
@@ -100,7 +100,6 @@ func (d *Dashboard) showOverview(req *request, page overview) (err error) {
 }
 
 const (
-	streamsMax = 200 // open streams per frontend and organization; staff and read-only links each get this many
 	streamTick = 250 * time.Millisecond
 	// checkInterval is how often a stream checks that its viewer still has access. The stream also sends a heartbeat at
 	// this interval if nothing has changed.
@@ -110,8 +109,8 @@ const (
 // stream sends the changed parts of the overview page as server-sent events. It calls checkAccess periodically to
 // confirm that the viewer still has access, and ends at the first error. The browser then marks its figures as stale
 // until it reconnects.
-func (d *Dashboard) stream(req *request, limit *operation.Semaphore, page overview, checkAccess func() error) error {
-	release, err := req.acquire(limit, "live pages")
+func (d *Dashboard) stream(req *request, viewer budget.Party, page overview, checkAccess func() error) error {
+	release, err := d.Budget.Begin(req.Context(), viewer, budget.LivePage, 0)
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/input/photo"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -107,6 +108,14 @@ func (page *profilePage) readLogo(req *request, update *organizer.ProfileUpdate)
 		}
 	}
 	update.RemoveLogo = page.RemoveLogo
+	if len(update.Logo) == 0 {
+		return nil
+	}
+	done, err := req.d.Budget.Begin(req.Context(), req.party(), budget.Picture, photo.FitBytes(update.Logo))
+	if err != nil {
+		return err
+	}
+	defer done()
 	if fitted, _, err := photo.FitLogo(update.Logo); err == nil { // the operation reports a mistake with the others
 		kind := "png"
 		if photo.IsSVG(fitted) {

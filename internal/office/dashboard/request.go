@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -200,6 +201,9 @@ func sentence(e *apierror.Error) string {
 
 func (req *request) fail(err error) {
 	e := req.explain(err)
+	if e.RetryAfter > 0 {
+		req.w.Header().Set("Retry-After", strconv.Itoa(int((e.RetryAfter+time.Second-1)/time.Second)))
+	}
 	if e.Status == http.StatusUnauthorized {
 		err = req.signInPage(e.Status, signInForm{})
 	} else {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/input/photo"
 	"github.com/holdfast-db/holdfast/internal/input/venue"
 )
 
@@ -173,6 +174,20 @@ func seatsOfSection(f *Form, entry object) string {
 
 // PlanBytesMax limits an uploaded seating plan. It is enough for 60,000 seats from pretix.
 const PlanBytesMax = 8 << 20
+
+// ConvertBytes estimates the memory that ConvertPlan needs. An empty seat of pretix, "{}," takes the most for its size.
+func ConvertBytes(data []byte) int64 {
+	const bytesPerPart = 400
+	if len(data) > PlanBytesMax {
+		return 0 // it is refused at once
+	}
+	return int64(bytes.Count(data, []byte("{"))*bytesPerPart + 24*len(data))
+}
+
+// BuildBytes estimates the memory that Build needs.
+func (f *Form) BuildBytes() int64 {
+	return eventfile.DescribeBytes(f.Spec()) + eventfile.ParseBytes(f.Plan) + photo.DecodeBytes(f.Picture)
+}
 
 // ConvertPlan converts an uploaded seating plan for Form.Plan. The file's name says whether it is CSV, JSON of pretix,
 // or a plan of holdfast. It also returns what is surprising in the plan.

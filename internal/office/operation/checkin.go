@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 )
 
 func init() {
@@ -173,7 +174,7 @@ func getAttendance(c *Call, _ *organizer.EventRef) (organizer.Attendance, error)
 const guestsMax = holdfast.UnitsPerHoldMax
 
 func findGuests(c *Call, in *organizer.GuestSearch) (out organizer.Guests, _ error) {
-	free, err := c.Searches.Acquire(c.User.Organization, "searches")
+	free, err := c.begin(budget.Search, 0)
 	if err != nil {
 		return out, err
 	}

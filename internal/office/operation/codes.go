@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 )
 
 func init() {
@@ -47,6 +48,9 @@ func putCodes(c *Call, in *organizer.CodesRequest) (count organizer.CodeCount, e
 	if len(in.Codes) == 0 {
 		return count, apierror.Invalid("codes", "there are none")
 	}
+	if err := c.takeTurnForCodes(in.Codes); err != nil {
+		return count, err
+	}
 	for i, code := range in.Codes {
 		if err := accesscode.Check(code); err != nil {
 			return count, apierror.Invalid(fmt.Sprintf("codes[%d]", i), "%v; nothing was changed", err)
@@ -58,7 +62,18 @@ func putCodes(c *Call, in *organizer.CodesRequest) (count organizer.CodeCount, e
 	return organizer.CodeCount{Codes: stored, Skipped: len(in.Codes) - stored}, err
 }
 
+// takeTurnForCodes counts a list of codes before any of them is hashed.
+func (c *Call) takeTurnForCodes(codes []string) error {
+	if len(codes) > holdfast.CodesPerEventMax {
+		return apierror.Invalid("codes", "%d codes, at most %d; nothing was changed", len(codes), holdfast.CodesPerEventMax)
+	}
+	return c.takeTurn(budget.File, int64(len(codes))*accesscode.BytesPerCode)
+}
+
 func revokeCodes(c *Call, in *organizer.CodeRevocation) (_ organizer.CodeCount, err error) {
+	if err := c.takeTurnForCodes(in.Codes); err != nil {
+		return organizer.CodeCount{}, err
+	}
 	hashes := make([]holdfast.AccessCode, len(in.Codes))
 	for i, code := range in.Codes {
 		// Accept either a code's hash or the code itself. Anything that does not parse as a hash is hashed.
@@ -73,6 +88,9 @@ func revokeCodes(c *Call, in *organizer.CodeRevocation) (_ organizer.CodeCount, 
 }
 
 func exportCodes(c *Call, _ *organizer.EventRef) (organizer.File, error) {
+	if err := c.beginExport(); err != nil {
+		return organizer.File{}, err
+	}
 	write := func(w io.Writer) error {
 		buffered := bufio.NewWriter(w)
 		lines := json.NewEncoder(buffered)

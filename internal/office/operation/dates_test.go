@@ -69,11 +69,11 @@ func TestReadsThatSpanDatesAreTheSameWhenThoseAreOffloaded(t *testing.T) {
 		held, err := s.client.Hold(s.Context(), client.HoldRequest{Event: client.Named("may"), Buyer: holdfast.BuyerID{1},
 			Selections: []client.Selection{client.Best{Count: 1}}, Code: holdfast.AccessCode{1}})
 		s.must(err)
-		paid, err := s.client.Sell(s.Context(), client.SellRequest{Event: client.Named("may"), Hold: held.ID,
+		_, err = s.client.Sell(s.Context(), client.SellRequest{Event: client.Named("may"), Hold: held.ID,
 			SaleKind: holdfast.SoldByCard, Amount: held.Total()})
 		s.must(err)
 		moved := do(s, organizer.MoveTickets, organizer.MoveRequest{
-			OrderAction: organizer.OrderAction{Event: "may", Order: paid.Code.String()},
+			OrderAction: organizer.OrderAction{Event: "may", Order: held.ID.Order().String()},
 			Date:        "june",
 		})
 		movedID, err := holdfast.ParseOrderID(moved.Order)

@@ -15,9 +15,11 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/input/photo"
 	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 )
 
 // This file has the operations on an event's description.
@@ -54,6 +56,9 @@ func init() {
 			}}, err
 	})
 	handleChange(organizer.PutPicture, func(c *Call, in *organizer.PictureRequest) error {
+		if err := c.takeTurn(budget.Picture, photo.DecodeBytes(in.Data)+eventfile.DescribeBytes(&c.Event.Spec)); err != nil {
+			return err
+		}
 		file, version, err := eventplan.Export(c, c.Client, c.Event)
 		if err != nil {
 			return err
@@ -155,6 +160,10 @@ func (c *Call) plan(in *organizer.EventFile) (p filePlan, err error) {
 	for name, data := range in.Files {
 		folder[name] = &fstest.MapFile{Data: data}
 	}
+	needed := eventfile.ParseBytes(text) + eventfile.ParseBytes(in.Spec) + FolderBytes(folder)
+	if err := c.takeTurn(budget.File, needed); err != nil {
+		return p, err
+	}
 	if in.File == "" {
 		// JSON is YAML, except for escapes that some encoders write, such as \/ and surrogate pairs. Go's does not.
 		var spec any
@@ -192,6 +201,16 @@ func (c *Call) planFile(file eventfile.File) (p filePlan, err error) {
 		err = c.checkNameIsOurs(&p.steps[i])
 	}
 	return p, err
+}
+
+// FolderBytes estimates the memory for reading the files that an event file can refer to: one picture and one plan.
+func FolderBytes(folder fstest.MapFS) int64 {
+	var picture, plan int64
+	for _, file := range folder {
+		picture = max(picture, photo.DecodeBytes(file.Data))
+		plan = max(plan, eventfile.ParseBytes(file.Data))
+	}
+	return picture + plan
 }
 
 // checkNameIsOurs refuses a step whose name belongs to another organization. To the caller's own client, such a name

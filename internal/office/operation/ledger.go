@@ -2,7 +2,6 @@ package operation
 
 import (
 	"cmp"
-	"context"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -15,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 )
 
 func init() {
@@ -31,7 +31,7 @@ func (c *Call) ledgerRequest(in *organizer.LedgerRequest) query.PeriodRequest {
 }
 
 func getLedger(c *Call, in *organizer.LedgerRequest) (out organizer.Ledger, err error) {
-	free, err := c.Reports.Acquire(c.User.Organization, "reports")
+	free, err := c.begin(budget.Export, 0)
 	if err != nil {
 		return out, err
 	}
@@ -72,11 +72,9 @@ func exportLedger(c *Call, in *organizer.LedgerExport) (file organizer.File, err
 	if err := holdfast.Period(in.Period).Validate(); err != nil {
 		return file, err
 	}
-	free, err := c.Reports.Acquire(c.User.Organization, "reports")
-	if err != nil {
+	if err := c.beginExport(); err != nil {
 		return file, err
 	}
-	context.AfterFunc(c, free)
 	all := report.Receipts(c, c.Client, c.ledgerRequest(&in.LedgerRequest))
 	return TableFile("receipts-"+in.Period, format, report.ReceiptTable(all)), nil
 }
@@ -144,6 +142,9 @@ func printReceipts(c *Call, in *organizer.ReceiptsPrintRequest) (organizer.File,
 	}
 	language, err := c.printLanguage(&in.PrintRequest)
 	if err != nil {
+		return organizer.File{}, err
+	}
+	if err := c.takeTurn(budget.PDF, 0); err != nil {
 		return organizer.File{}, err
 	}
 	file, name, err := receipt.PDF(all, in.Number, language(o))

@@ -2,15 +2,18 @@ package operation
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 )
 
 // This file has the limits that apply to every operation of staff, whichever way it comes in. They count at each
@@ -22,9 +25,9 @@ const (
 	staffBurst     = 200
 	// smallRequestBytesMax limits the JSON body of an operation whose row has no limit.
 	smallRequestBytesMax = 64 << 10
-	// largeRequestsMax is how many larger requests of one organization run at once. Decoding takes many times their size.
-	largeRequestsMax  = 4
-	idempotencyKeyMax = 128 // bytes
+	// decodedPerBodyByte is the most memory that a byte of JSON takes while it is decoded, as in a list of empty texts.
+	decodedPerBodyByte = 16
+	idempotencyKeyMax  = 128 // bytes
 )
 
 // ErrRate is the cause of an error of kind holdfast.Overloaded, if the caller has made too many calls. Nothing was changed.
@@ -65,7 +68,8 @@ func (a *caller) admit(row *organizer.Row, bodyBytes int64) (done func(), err er
 		return nil, &apierror.Error{Status: http.StatusRequestEntityTooLarge, Code: holdfast.Invalid.String(), Field: "body",
 			Message: fmt.Sprintf("the request has more than %d KiB; nothing was changed", BodyBytesMax(row)>>10)}
 	case bodyBytes > smallRequestBytesMax:
-		return a.largeRequests.Acquire(a.roles[at].Organization, "large requests")
+		return a.Budget.Begin(context.Background(), budget.Party{Organization: a.roles[at].Organization}, budget.Upload,
+			bodyBytes*decodedPerBodyByte)
 	}
 	return func() {}, nil
 }
@@ -85,6 +89,45 @@ func (a *caller) limit(row *organizer.Row, in any) (done func(), err error) {
 		return nil, apierror.Invalid("body", "%v", err)
 	}
 	return a.admit(row, int64(size))
+}
+
+// begin admits work for the caller's organization: see budget.Budget.Begin.
+func (c *Call) begin(kind budget.Kind, inputBytes int64) (done func(), err error) {
+	return c.Budget.Begin(c, budget.Party{Organization: c.User.Organization}, kind, inputBytes)
+}
+
+// beginExport admits a download, which goes on after its handler has returned, until the request ends.
+func (c *Call) beginExport() error {
+	done, err := c.begin(budget.Export, 0)
+	if err == nil {
+		context.AfterFunc(c, done)
+	}
+	return err
+}
+
+// takeTurn admits computing work that lasts until the handler returns. So the turn also covers the reads and commands that
+// follow, each of which takes a shard time in proportion to the event. It replaces an earlier turn of the call.
+func (c *Call) takeTurn(kind budget.Kind, inputBytes int64) (err error) {
+	c.returnTurn()
+	c.endTurn, err = c.begin(kind, inputBytes)
+	return err
+}
+
+func (c *Call) returnTurn() {
+	if c.endTurn != nil {
+		c.endTurn()
+		c.endTurn = nil
+	}
+}
+
+// takeTurnFor takes a turn for the operations whose request is small, but whose work grows with the event's description.
+func (c *Call) takeTurnFor(row *organizer.Row) error {
+	switch row {
+	case organizer.ExportEvent.Row, organizer.AllocateSeats.Row, organizer.PublishEvent.Row, organizer.PostponeEvent.Row,
+		organizer.ChangeVenue.Row:
+		return c.takeTurn(budget.File, eventfile.DescribeBytes(&c.Event.Spec))
+	}
+	return nil
 }
 
 type byteCounter int64

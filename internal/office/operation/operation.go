@@ -27,6 +27,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/rpc/identity"
@@ -50,6 +51,7 @@ type Config struct {
 	Brands      *brand.Cache    // is told of changes; may be nil
 	Webhooks    webhook.Config  // its endpoints are not used
 	NoRateLimit bool            // lets staff make any number of calls; for package company, which plays a year in minutes
+	Budget      *budget.Budget  // of the frontend; nil means no limits
 	// MailInvitation tells a person of an invitation. It returns why it could not, or "". It may be nil.
 	MailInvitation func(ctx context.Context, organization string, i organizer.Invitation) string
 }
@@ -57,24 +59,19 @@ type Config struct {
 // Service executes operations. It is safe for concurrent use.
 type Service struct {
 	Config
-	Reports, Searches Semaphore
-	largeRequests     Semaphore
-	perStaff          *overload.Buckets[[2]string] // operations of one user or API key
-	invitations       *overload.Buckets[string]    // mailed invitations of one organization
-	clients           userClients
-	doorLists         cache.Cache[holdfast.EventID, []byte] // compressed
-	scannedEvents     Recent[view.Event]
+	perStaff      *overload.Buckets[[2]string] // operations of one user or API key
+	invitations   *overload.Buckets[string]    // mailed invitations of one organization
+	clients       userClients
+	doorLists     cache.Cache[holdfast.EventID, []byte] // compressed
+	scannedEvents Recent[view.Event]
 }
 
 // New returns a Service, which the caller must close.
 func New(c Config) *Service {
 	return &Service{
-		Config:        c,
-		Reports:       Semaphore{Max: 4},
-		Searches:      Semaphore{Max: 8},
-		largeRequests: Semaphore{Max: largeRequestsMax},
-		perStaff:      overload.NewBuckets[[2]string](staffPerSecond, staffBurst),
-		invitations:   overload.NewBuckets[string](invitationsPerHour/3600.0, invitationsPerHour),
+		Config:      c,
+		perStaff:    overload.NewBuckets[[2]string](staffPerSecond, staffBurst),
+		invitations: overload.NewBuckets[string](invitationsPerHour/3600.0, invitationsPerHour),
 	}
 }
 
@@ -86,7 +83,8 @@ type Call struct {
 	Event  *view.Event    // nil if the route names no event
 	Client *client.Client // acts as User
 
-	namesShow bool // the request has the name of a show with several dates, of which Event is one
+	namesShow bool   // the request has the name of a show with several dates, of which Event is one
+	endTurn   func() // ends the call's computing work: see takeTurn; may be nil
 }
 
 // May reports whether the caller is an operator, or has one of the roles.
@@ -186,6 +184,10 @@ func (a *caller) Do(ctx context.Context, row *organizer.Row, in, out any) error 
 		} else {
 			defer release()
 		}
+	}
+	defer c.returnTurn()
+	if err := c.takeTurnFor(row); err != nil {
+		return err
 	}
 	return c.withSeatLabels(handlers[row](c, in, out))
 }

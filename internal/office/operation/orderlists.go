@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -99,13 +100,13 @@ func (c *Call) orderPage(q query.FeedRequest, limit int) (list organizer.OrderLi
 	return list, lastChange, nil
 }
 
-// beginSearch checks the state that a search asks for, and takes a permit.
+// beginSearch checks the state that a search asks for, and admits the search.
 func (c *Call) beginSearch(state string) (free func(), err error) {
 	if state != "" && !slices.Contains(organizer.OrderStates, state) {
 		return nil, apierror.Invalid("state", "there is no state %q%s",
 			state, suggest.DidYouMean(state, organizer.OrderStates))
 	}
-	return c.Searches.Acquire(c.User.Organization, "searches")
+	return c.begin(budget.Search, 0)
 }
 
 // searchOrders has the cursors of listOrders. The order of a cursor may have left the state that is asked for.

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -112,6 +113,11 @@ func showProfile(c *Call, _ *organizer.None) (organizer.Profile, error) {
 }
 
 func updateProfile(c *Call, in *organizer.ProfileUpdate) (organizer.Profile, error) {
+	if len(in.Logo) > 0 {
+		if err := c.takeTurn(budget.Picture, photo.FitBytes(in.Logo)); err != nil {
+			return organizer.Profile{}, err
+		}
+	}
 	stored, err := c.profile()
 	if err != nil {
 		return organizer.Profile{}, err

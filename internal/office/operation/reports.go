@@ -2,7 +2,6 @@ package operation
 
 import (
 	"cmp"
-	"context"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
@@ -25,11 +24,9 @@ func getReport(c *Call, in *organizer.ReportRequest) (file organizer.File, err e
 	case in.Dates != "" && in.Dates != "all":
 		return file, apierror.Invalid("dates", "give all, or leave it out")
 	}
-	free, err := c.Reports.Acquire(c.User.Organization, "reports")
-	if err != nil {
+	if err := c.beginExport(); err != nil {
 		return file, err
 	}
-	context.AfterFunc(c, free)
 	open := report.Open
 	name := c.Event.Name
 	if in.Dates != "" || c.namesShow && name != c.Event.Spec.ShowName() {

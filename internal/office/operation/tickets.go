@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 )
 
 func init() {
@@ -67,6 +68,9 @@ func printTickets(c *Call, in *organizer.PrintRequest) (organizer.File, error) {
 	}
 	o, set, err := c.giveOutTickets(in.Order, language)
 	if err != nil {
+		return organizer.File{}, err
+	}
+	if err := c.takeTurn(budget.PDF, 0); err != nil {
 		return organizer.File{}, err
 	}
 	file, err := cmp.Or(c.Printer, new(ticket.Printer)).PDF(set, language(o))

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -155,7 +156,7 @@ func (c *Call) putWebhook(id string, in *organizer.WebhookSettings, secret organ
 }
 
 func redeliver(c *Call, in *organizer.DeliveryRef) (none organizer.Delivery, _ error) {
-	free, err := c.Searches.Acquire(c.User.Organization, "searches and deliveries")
+	free, err := c.begin(budget.Search, 0)
 	if err != nil {
 		return none, err
 	}

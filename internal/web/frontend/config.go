@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/process/tracing"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -219,6 +220,10 @@ type Limits struct {
 	// AddressFailedPaymentsPerHour bounds the failed payments of one IP address (default 100), to stop card-testing
 	// fraud. Each successful payment allows three more failures.
 	AddressFailedPaymentsPerHour float64 `yaml:"address_failed_payments_per_hour"`
+	// WorkMemoryMiB is the memory for pictures, files, PDFs, exports and searches (default 1,024). WorkTurns is how many of
+	// the first three are worked on at once (default: half of the cores, and at least 2). See package budget.
+	WorkMemoryMiB int `yaml:"work_memory_mib"`
+	WorkTurns     int `yaml:"work_turns"`
 	// Frontends is the number of frontends, among which the limits per IP address are divided (default 1).
 	Frontends int `yaml:"frontends"`
 }
@@ -235,6 +240,8 @@ func (l Limits) withDefaults() Limits {
 	setDefault(&l.SessionPerSecond, 5)
 	setDefault(&l.SessionBurst, 20)
 	setDefault(&l.AddressFailedPaymentsPerHour, 100)
+	setDefault(&l.WorkMemoryMiB, budget.MemoryBytesDefault>>20)
+	setDefault(&l.WorkTurns, budget.TurnsDefault())
 	setDefault(&l.Frontends, 1)
 	return l
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
@@ -44,6 +45,19 @@ func (s *Server) registerMetrics() {
 	s.gauge("wallet_expiry_timestamp_seconds", "When the first certificate for Apple Wallet expires; 0 without one.", nil,
 		func() float64 { return float64(holdfast.WallMs(s.cfg.Wallets.Expiry()) / 1000) })
 
+	for _, kind := range budget.Kinds() {
+		labels := prometheus.Labels{"kind": kind.String()}
+		s.gauge("work_running", "Work of the budget that runs, by kind.", labels,
+			func() float64 { return float64(s.budget.Stats(kind).Running) })
+		s.gauge("work_waiting", "Work that waits for a turn.", labels,
+			func() float64 { return float64(s.budget.Stats(kind).Waiting) })
+		s.gauge("work_memory_bytes", "Estimated memory of the work that runs.", labels,
+			func() float64 { return float64(s.budget.Stats(kind).Bytes) })
+		s.counter("work_seconds_total", "Time that finished work has run.", labels,
+			func() float64 { return s.budget.Stats(kind).Seconds })
+		s.counter("work_refused_total", "Work that the budget has refused.", labels,
+			func() float64 { return float64(s.budget.Stats(kind).Refused) })
+	}
 	for _, class := range overload.SheddableClasses() {
 		s.counter("shed_total", "Requests that were refused because of load, by class.",
 			prometheus.Labels{"class": class.String()}, func() float64 { return float64(s.gate.Shed(class)) })

@@ -33,6 +33,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
@@ -67,6 +68,7 @@ type Server struct {
 	brands *brand.Cache
 	mailer *mailer.Mailer
 	codes  *codecheck.Checker
+	budget *budget.Budget        // for dear work, such as decoding pictures
 	gate   overload.Gate         // sheds load by the priority of each route
 	holds  *overload.HoldLimiter // held seats and failed payments
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
@@ -64,6 +65,7 @@ func (s *Server) buildShared() {
 	cfg := &s.cfg
 	limits := &cfg.Limits
 	s.gate.Capacity = int64(limits.InFlightMax)
+	s.budget = budget.New(budget.Config{MemoryBytes: int64(limits.WorkMemoryMiB) << 20, Turns: limits.WorkTurns})
 	failedPerHour := limits.AddressFailedPaymentsPerHour / float64(limits.Frontends)
 	s.holds = overload.NewHoldLimiter(failedPerHour/3600, max(int(failedPerHour), 1))
 	s.brands = brand.NewCache(cfg.Client, cfg.Theme)
@@ -187,6 +189,7 @@ func (s *Server) buildShop() {
 		Checkout:   purchases,
 		SignIn:     s.signIn,
 		Mailer:     s.mailer,
+		Budget:     s.budget,
 		Printer:    cfg.Printer,
 		Wallets:    cfg.Wallets,
 		Settlement: cfg.Settlement,
@@ -223,6 +226,7 @@ func (s *Server) buildOffice() {
 		Secret:       cfg.Secret,
 		Brands:       s.brands,
 		Persons:      cfg.Persons,
+		Budget:       s.budget,
 		Printer:      cfg.Printer,
 		Server:       s.server,
 		SignIn:       s.signIn,

@@ -3,6 +3,7 @@ package officehttp
 import (
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -23,6 +24,7 @@ func (s *Service) newDashboard() *dashboard.Dashboard {
 		Brands:       s.cfg.Brands,
 		Locale:       s.cfg.Locale,
 		Log:          s.cfg.Log,
+		Budget:       s.cfg.Budget,
 		PublicURL:    s.cfg.PublicURL,
 		Secure:       s.cfg.UsesHTTPS,
 		Draining:     s.cfg.Draining,
@@ -38,7 +40,8 @@ func (s *Service) newDashboard() *dashboard.Dashboard {
 		},
 		Explain: func(err error) *apierror.Error {
 			status, body := server.HTTPError(err)
-			return &apierror.Error{Status: status, Code: body.Code, Message: body.Message, Field: body.Field}
+			return &apierror.Error{Status: status, Code: body.Code, Message: body.Message, Field: body.Field,
+				RetryAfter: time.Duration(body.RetryAfterMs) * time.Millisecond}
 		},
 	})
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
@@ -37,6 +38,7 @@ type Config struct {
 	Brands   *brand.Cache
 	Persons  *person.Vault
 	Printer  *ticket.Printer
+	Budget   *budget.Budget
 	Server   *server.Server
 	SignIn   *signin.Service
 	Mailer   *mailer.Mailer

@@ -29,8 +29,12 @@ func (s *Service) receiptsPDF(r *server.Request, order holdfast.Order) error {
 	if err != nil {
 		return err
 	}
-	file, name, err := receipt.PDF(all, r.FormValue("number"), r.Language())
-	if err != nil {
+	var file []byte
+	var name string
+	if err := s.print(r, func() (err error) {
+		file, name, err = receipt.PDF(all, r.FormValue("number"), r.Language())
+		return err
+	}); err != nil {
 		return err
 	}
 	r.Writer.Header().Set("Content-Disposition", `attachment; filename="`+name+`"`)

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/document/wallet"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -77,13 +78,22 @@ func (s *Service) offlineWorker(r *server.Request) error {
 	return r.Bytes(http.StatusOK, "text/javascript; charset=utf-8", s.cfg.Pages.OfflineWorker())
 }
 
+// print runs a function that makes a PDF, in a turn of the visitors of the event's organization.
+func (s *Service) print(r *server.Request, f func() error) error {
+	visitors := budget.Party{Organization: r.Event.Spec().Organization, Visitors: true}
+	return s.cfg.Budget.Do(r.Context(), visitors, budget.PDF, 0, f)
+}
+
 func (s *Service) ticketsPDF(r *server.Request, link ticketLink) error {
 	set, _, err := s.ticketsOf(r, link, s.holderOf(r, link), r.Language())
 	if err != nil {
 		return err
 	}
-	file, err := s.cfg.Printer.PDF(set, r.Language())
-	if err != nil {
+	var file []byte
+	if err := s.print(r, func() (err error) {
+		file, err = s.cfg.Printer.PDF(set, r.Language())
+		return err
+	}); err != nil {
 		return err
 	}
 	r.Writer.Header().Set("Content-Disposition", `attachment; filename="`+set.FileName()+`"`)
