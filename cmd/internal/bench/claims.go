@@ -44,7 +44,7 @@ import (
 func Command(out *console.Console) *cobra.Command {
 	c := &cobra.Command{Use: "bench", Short: "Measure the performance of this machine"}
 	c.AddCommand(claimsCommand(out), checkoutCommand(out), doorCommand(out), demo.MinuteCommand(out),
-		yearCommand(out), plainRaftMemberCommand())
+		yearCommand(out), worstCommand(out), plainRaftMemberCommand())
 	return c
 }
 

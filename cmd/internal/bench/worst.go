@@ -1,0 +1,172 @@
+package bench
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/resources"
+)
+
+// This file implements "bench worst": it looks for the dearest things that one party can ask for, and measures what they do
+// to another. worsthalls.go builds the halls, worstcommands.go tries commands, and worstrequests.go tries requests.
+
+type worstFlags struct {
+	senders            int
+	duration           time.Duration
+	commandMax, p99Max time.Duration
+	onlyCommands       bool
+}
+
+const worstSendersMax = 1024
+
+func worstCommand(out *console.Console) *cobra.Command {
+	var f worstFlags
+	c := &cobra.Command{
+		Use:   "worst",
+		Short: "Find the dearest command and request, and measure what they do to another organization",
+		Long: `Look for the dearest command and the dearest request that a visitor, and that an organization within the default
+quotas, can make, on halls that are built to be slow.
+
+Commands run on a state machine in this process, so their CPU time is the time for which they stop a shard. Requests go
+over HTTP to the shop of "bench checkout"; their CPU time is that of all nodes and frontends. Then the dearest requests
+are sent without a pause, while buyers hold seats of another organization on the same shards.
+
+Exit code 3: --max-command or --max-p99 was missed, or a hold of the other organization failed. The figures need Linux.`,
+		Example: `  holdfast bench worst -o json`,
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			switch {
+			case f.senders < 1 || f.senders > worstSendersMax:
+				return console.Usage(cmd, "--senders must be 1 to %d", worstSendersMax)
+			case f.duration <= 0 || f.commandMax <= 0 || f.p99Max <= 0:
+				return console.Usage(cmd, "--duration, --max-command and --max-p99 must be positive")
+			}
+			return benchWorst(cmd.Context(), out, f)
+		},
+	}
+	flags := c.Flags()
+	flags.IntVar(&f.senders, "senders", 16, "number of concurrent senders of a dear request; each waits for its answer")
+	flags.DurationVar(&f.duration, "duration", 4*time.Second, "how long each dear request is sent")
+	flags.DurationVar(&f.commandMax, "max-command", 10*time.Millisecond, "fail if a visitor's command takes more CPU time")
+	flags.DurationVar(&f.p99Max, "max-p99", 250*time.Millisecond,
+		"fail if the 99th percentile of the other organization's holds takes longer")
+	flags.BoolVar(&f.onlyCommands, "only-commands", false, "start no cluster, and try no requests")
+	return c
+}
+
+// Who can ask for something.
+const (
+	byVisitor      = "visitor"
+	byOrganization = "organization"
+)
+
+// worstReport is the result of "bench worst". Keep its JSON field names stable, because results are compared over time.
+type worstReport struct {
+	Tried    int          `json:"commands_tried"`
+	Commands []cost       `json:"commands"` // the dearest of each kind, with the reads that stop a shard
+	Requests []cost       `json:"requests"`
+	Floods   []floodCosts `json:"floods"`
+}
+
+// cost is what one command or request has taken.
+type cost struct {
+	By     string  `json:"by"`
+	What   string  `json:"what"`
+	Hall   string  `json:"hall,omitempty"`
+	Answer string  `json:"answer"`
+	CPUMs  float64 `json:"cpu_ms"`
+	// MemoryMB is what a command has allocated. For a request, it is the peak of the frontend's resident memory.
+	MemoryMB float64 `json:"memory_mb"`
+}
+
+// floodCosts is what another organization has noticed while one request was sent without a pause.
+type floodCosts struct {
+	By          string  `json:"by"`
+	What        string  `json:"what"`
+	Hall        string  `json:"hall,omitempty"`
+	Sent        int     `json:"sent"`
+	MemoryMB    float64 `json:"memory_mb"` // the peak of the frontend's resident memory
+	Holds       int     `json:"holds"`
+	HoldsFailed int     `json:"holds_failed"`
+	HoldP99Ms   float64 `json:"hold_p99_ms"`
+}
+
+func inMilliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
+
+func megabytes(bytes uint64) float64 { return math.Round(float64(bytes)/1e5) / 10 }
+
+func dearestFirst(a, b cost) int {
+	return cmp.Or(cmp.Compare(b.By, a.By), cmp.Compare(b.CPUMs, a.CPUMs))
+}
+
+func (r worstReport) Table(w io.Writer) {
+	table := func(heading, memory string, costs []cost) {
+		console.Row(w, "BY", heading, "HALL", "ANSWER", "CPU", memory)
+		for _, c := range costs {
+			console.Row(w, c.By, c.What, c.Hall, c.Answer, fmt.Sprintf("%.1f ms", c.CPUMs), fmt.Sprintf("%.1f MB", c.MemoryMB))
+		}
+	}
+	table(fmt.Sprintf("DEAREST OF %d COMMANDS", r.Tried), "ALLOCATED", r.Commands)
+	if len(r.Requests) == 0 {
+		return
+	}
+	console.Row(w)
+	table("REQUEST", "FRONTEND", r.Requests)
+	console.Row(w)
+	console.Row(w, "BY", "FLOOD OF", "HALL", "SENT", "FRONTEND", "OTHER HOLDS", "FAILED", "HOLD P99")
+	for _, f := range r.Floods {
+		console.Row(w, f.By, f.What, f.Hall, f.Sent, fmt.Sprintf("%.0f MB", f.MemoryMB), f.Holds, f.HoldsFailed,
+			fmt.Sprintf("%.1f ms", f.HoldP99Ms))
+	}
+}
+
+// problem says why the run has failed, or returns "".
+func (r *worstReport) problem(f worstFlags) string {
+	for _, c := range r.Commands {
+		if c.By == byVisitor && c.CPUMs > inMilliseconds(f.commandMax) {
+			return fmt.Sprintf("%s takes %.1f ms in %s; --max-command is %v", c.What, c.CPUMs, c.Hall, f.commandMax)
+		}
+	}
+	for _, flood := range r.Floods {
+		switch {
+		case flood.HoldsFailed > 0 || flood.Holds == 0:
+			return fmt.Sprintf("under %q, %d of %d holds failed", flood.What, flood.HoldsFailed, flood.Holds)
+		case flood.HoldP99Ms > inMilliseconds(f.p99Max):
+			return fmt.Sprintf("under %q, the 99th percentile is %.1f ms; --max-p99 is %v",
+				flood.What, flood.HoldP99Ms, f.p99Max)
+		}
+	}
+	return ""
+}
+
+func benchWorst(ctx context.Context, out *console.Console, f worstFlags) error {
+	resources.Read().LimitHeap(slog.Default())
+	var r worstReport
+	var search commandSearch
+	halls := slowHalls()
+	for _, h := range halls {
+		out.Progress("commands in the hall %s", h.spec.Name)
+		if err := cmp.Or(ctx.Err(), search.tryHall(h)); err != nil {
+			return err
+		}
+	}
+	r.Tried = search.tried
+	r.Commands = search.dearest()
+	if !f.onlyCommands {
+		if err := f.tryRequests(ctx, out, halls, &r); err != nil {
+			return err
+		}
+	}
+	slices.SortFunc(r.Requests, dearestFirst)
+	problem := r.problem(f)
+	return out.PrintCheck(r, problem == "", "%s", problem)
+}

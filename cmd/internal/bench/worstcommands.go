@@ -1,0 +1,238 @@
+package bench
+
+import (
+	"encoding/binary"
+	"fmt"
+	"maps"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
+)
+
+// This file tries commands on a state machine of its own, and keeps the dearest of each kind.
+
+const slowEvent = holdfast.EventID(1)
+
+// commandSearch tries one hall after another. The zero value is ready.
+type commandSearch struct {
+	tried  int
+	byKind map[string]cost
+
+	hall    *slowHall
+	machine *fsm.Machine
+	serial  uint64 // of commands and buyers
+	err     error  // the first command that was invalid, or that was needed and refused
+}
+
+func (s *commandSearch) dearest() []cost {
+	return slices.SortedFunc(maps.Values(s.byKind), dearestFirst)
+}
+
+func (s *commandSearch) tryHall(h *slowHall) error {
+	runtime.GC()
+	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // the CPU time is that of the process
+	s.hall = h
+	s.machine = fsm.New(fsm.Config{Shard: 1})
+	s.need(byOrganization, "create the event", &command.PutEvent{Spec: h.spec})
+	for _, c := range h.opening() {
+		s.need(byOrganization, command.KindOfCommand(c).String(), c)
+	}
+	if s.err != nil {
+		return s.err
+	}
+	s.tryHolds()
+	s.tryWaitlist()
+	s.tryChanges()
+	return s.err
+}
+
+// measure runs f, which returns its answer, and keeps the cost if it is the highest of its kind.
+func (s *commandSearch) measure(by, kind, what string, f func() string) (ms float64) {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	began := localcluster.CPUTime(os.Getpid())
+	answer := f()
+	ms = inMilliseconds(localcluster.CPUTime(os.Getpid()) - began)
+	runtime.ReadMemStats(&after)
+	s.tried++
+	if s.byKind == nil {
+		s.byKind = map[string]cost{}
+	}
+	if known, ok := s.byKind[kind]; !ok || ms > known.CPUMs {
+		s.byKind[kind] = cost{By: by, What: what, Hall: s.hall.spec.Name, Answer: answer, CPUMs: ms,
+			MemoryMB: megabytes(after.TotalAlloc - before.TotalAlloc)}
+	}
+	return ms
+}
+
+// prepare returns the function that applies a command as a log entry of its own.
+func (s *commandSearch) prepare(c command.Command) func() holdfast.Outcome {
+	s.serial++
+	var random [10]byte
+	binary.BigEndian.PutUint64(random[2:], s.serial)
+	c.Head().Event = slowEvent
+	c.Head().ID = holdfast.NewCommandID(s.machine.Clock().Add(time.Second), random)
+	if _, err := command.Decode(command.Encode(c)); err != nil {
+		s.fail(c, err)
+		return func() holdfast.Outcome { return 0 }
+	}
+	entry := command.FinishEntry(command.Append(command.BeginEntry(nil), c), 1, 1, 1)
+	return func() holdfast.Outcome {
+		out := command.Output{WantResults: true}
+		s.machine.Apply(s.machine.Index()+1, entry, &out)
+		var result command.Result
+		if _, err := command.DecodeResult(out.Results, &result); err != nil {
+			s.fail(c, err)
+		}
+		return result.Outcome
+	}
+}
+
+func (s *commandSearch) fail(c command.Command, err error) {
+	if s.err == nil {
+		s.err = fmt.Errorf("%s in the hall %s: %w", command.KindOfCommand(c), s.hall.spec.Name, err)
+	}
+}
+
+// try measures a command.
+func (s *commandSearch) try(by, kind, what string, c command.Command) (outcome holdfast.Outcome, ms float64) {
+	apply := s.prepare(c)
+	ms = s.measure(by, kind, what, func() string {
+		outcome = apply()
+		return outcome.String()
+	})
+	return outcome, ms
+}
+
+// need measures a command that must succeed.
+func (s *commandSearch) need(by, what string, c command.Command) {
+	if outcome, _ := s.try(by, what, what, c); outcome != holdfast.OK {
+		s.fail(c, outcome)
+	}
+}
+
+func (s *commandSearch) newBuyer() (id holdfast.BuyerID) {
+	s.serial++
+	binary.BigEndian.PutUint64(id[:], s.serial)
+	return id
+}
+
+// tryHold measures a hold, and then its release or the read of its choices. It returns the time of the hold and the read.
+func (s *commandSearch) tryHold(kind, what string, allocation holdfast.AllocationIndex,
+	selections ...command.SeatSelection) float64 {
+	c := &command.Hold{Buyer: s.newBuyer(), Allocation: allocation, Selections: selections}
+	outcome, ms := s.try(byVisitor, kind, what, c)
+	if outcome == holdfast.OK {
+		hold := holdfast.HoldID(c.ID)
+		s.try(byVisitor, "swap", "swap to "+what,
+			&command.Swap{Buyer: c.Buyer, Hold: hold, Allocation: allocation, Selections: selections})
+		s.need(byVisitor, "release", &command.Release{Buyer: c.Buyer, Hold: hold})
+	}
+	if wish := query.WishChoicesOf(c); wish != nil && outcome.HasChoices() {
+		ms += s.measure(byVisitor, "choices", "choices for "+what, func() string {
+			choices, _ := s.machine.WishChoices(slowEvent, wish)
+			return fmt.Sprint(len(choices), " choices")
+		})
+	}
+	return ms
+}
+
+func (s *commandSearch) tryHolds() {
+	spec := &s.hall.spec
+	for _, count := range []uint8{1, 2, 3, 8, 16, holdfast.UnitsPerHoldMax} {
+		for _, adjacent := range []bool{true, false} {
+			seats := fmt.Sprintf("%d %s", count, map[bool]string{true: "together", false: "apart"}[adjacent])
+			best := command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Count: count,
+				Adjacent: adjacent}
+			for _, best.Tier = range []holdfast.TierIndex{holdfast.AnyTier, slowTiers - 1} {
+				s.tryHold("best", "best "+seats, holdfast.Public, best)
+			}
+			s.tryWishes(seats, command.SeatSelection{Kind: command.SelectWish, Count: count, Adjacent: adjacent})
+		}
+	}
+	// In long rows, each of these seats leaves a single one free, so the picker looks for others in its row.
+	named := command.SeatSelection{Kind: command.SelectSeats}
+	for row := 0; row < holdfast.UnitsPerHoldMax && (row+1)*eventspec.RowSeatsMax <= spec.Units(); row++ {
+		named.Seats = append(named.Seats, holdfast.SeatIndex(row*eventspec.RowSeatsMax+1))
+		named.Count++
+		s.tryHold("seats", fmt.Sprintf("seats in %d rows", named.Count), holdfast.Public, named)
+	}
+}
+
+func (s *commandSearch) tryWishes(seats string, selection command.SeatSelection) {
+	accessible := s.hall.spec.Accessible.Allocation
+	wheelchairs := []uint8{0}
+	if accessible != holdfast.Public {
+		wheelchairs = []uint8{0, 1, selection.Count}
+	}
+	everywhere := slices.Repeat([]holdfast.SectionIndex{holdfast.AnySection}, holdfast.WishSectionsMax)
+	for _, priceMax := range []int64{0, 1, cheapestMinor} {
+		for _, sections := range [][]holdfast.SectionIndex{nil, everywhere} {
+			for _, spaces := range wheelchairs {
+				selection.Wish = &command.Wish{Sections: sections, PriceMaxMinor: priceMax, Wheelchairs: spaces}
+				allocation := holdfast.Public
+				if spaces > 0 {
+					allocation = accessible
+				}
+				what := fmt.Sprintf("wish %s, up to %d, %d wheelchairs", seats, priceMax, spaces)
+				ms := s.tryHold("wish", what, allocation, selection)
+				if sections == nil && ms >= s.hall.dearestMs { // HTTP has no way to repeat "any section"
+					s.hall.dearestMs = ms
+					s.hall.dearestWish = selection
+				}
+			}
+		}
+	}
+}
+
+// tryWaitlist fills the waitlist with requests that cannot be met, and then frees seats.
+func (s *commandSearch) tryWaitlist() {
+	holder := &command.Hold{Buyer: s.newBuyer(), Selections: []command.SeatSelection{{Kind: command.SelectSeats, Count: 1,
+		Seats: []holdfast.SeatIndex{2}}}}
+	if outcome := s.prepare(holder)(); outcome != holdfast.OK {
+		s.fail(holder, outcome)
+	}
+	for i := range holdfast.WaitlistMax {
+		c := &command.JoinWaitlist{WithoutEntry: true, Section: holdfast.SectionIndex(i % 48), Tier: holdfast.AnyTier,
+			Count: 4, Person: []byte{1}}
+		binary.BigEndian.PutUint64(c.Key[:], s.serial)
+		c.Offer = holdfast.NewOfferID(slowEvent, time.UnixMilli(1), [6]byte(c.Key[2:8]))
+		if i < 8 {
+			c.Section = holdfast.AnySection
+			c.Tier = holdfast.TierIndex(i)
+		}
+		if i < 8 || i == holdfast.WaitlistMax-1 {
+			s.need(byVisitor, "join the waitlist", c)
+		} else if outcome := s.prepare(c)(); outcome != holdfast.OK {
+			s.fail(c, outcome)
+		}
+	}
+	s.need(byVisitor, "release, with a full waitlist",
+		&command.Release{Buyer: holder.Buyer, Hold: holdfast.HoldID(holder.ID)})
+}
+
+func (s *commandSearch) tryChanges() {
+	next := s.hall.spec
+	next.Tiers = slices.Clone(next.Tiers)
+	next.Tiers[0].PriceMinor++
+	s.measure(byOrganization, "plan", "plan a new price", func() string {
+		s.machine.Plan(slowEvent, &next)
+		return "ok"
+	})
+	s.try(byOrganization, "change", "change a price", &command.PutEvent{Spec: next})
+	codes := &command.PutCodes{}
+	for range command.CodesPerCommandMax {
+		codes.Codes = append(codes.Codes, holdfast.AccessCode(s.newBuyer()))
+	}
+	s.need(byOrganization, "store codes", codes)
+	s.need(byOrganization, "close the sale", &command.SetSale{State: holdfast.SaleClosed})
+}

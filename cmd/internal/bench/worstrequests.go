@@ -1,0 +1,317 @@
+package bench
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"image"
+	"image/png"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/procfs"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
+)
+
+// This file sends dear requests to one frontend: each alone, and then the dearest in a flood.
+
+// dearRequest is a request that can be repeated. send returns the answer in a word.
+type dearRequest struct {
+	by, what, hall string
+	send           func(context.Context) string
+	ofShard        bool // it takes a shard's time, which can hurt more than a higher cost in a frontend
+}
+
+// worstSite is a running shop with the slow halls, and an event of another organization on each of their shards.
+type worstSite struct {
+	cluster    *localcluster.Cluster
+	shop       *localcluster.Shop
+	http       *http.Client
+	owner      *organizer.Client
+	neighbours []string
+	visitors   atomic.Int64
+}
+
+func (f worstFlags) tryRequests(ctx context.Context, out *console.Console, halls []*slowHall, r *worstReport) error {
+	shop := checkoutFlags{event: checkoutEvent, duration: time.Second}
+	return shop.withShop(ctx, func(cluster *localcluster.Cluster, c *client.Client, shop *localcluster.Shop) error {
+		s := &worstSite{cluster: cluster, shop: shop,
+			http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: worstSendersMax}}}
+		defer s.http.CloseIdleConnections()
+		out.Progress("3 nodes and 2 frontends, with the slow halls")
+		if err := s.open(ctx, c, halls); err != nil {
+			return err
+		}
+		requests, err := s.ownerRequests(ctx, halls)
+		if err != nil {
+			return err
+		}
+		requests = append(s.visitorRequests(halls), requests...)
+		for _, request := range requests {
+			r.Requests = append(r.Requests, s.measure(ctx, request))
+		}
+		for _, request := range dearestRequests(requests, r.Requests) {
+			out.Progress("%d senders: %s %s", f.senders, request.what, request.hall)
+			r.Floods = append(r.Floods, s.flood(ctx, request, f))
+		}
+		return cmp.Or(ctx.Err(), cluster.CheckRunning())
+	})
+}
+
+// dearestRequests returns the dearest request of a visitor and of an organization, and those that take a shard the longest.
+func dearestRequests(requests []dearRequest, costs []cost) (chosen []dearRequest) {
+	for _, by := range []string{byVisitor, byOrganization} {
+		for _, ofShard := range []bool{true, false} {
+			dearest := -1
+			for i, r := range requests {
+				if r.by == by && r.ofShard == ofShard && (dearest < 0 || costs[i].CPUMs > costs[dearest].CPUMs) {
+					dearest = i
+				}
+			}
+			chosen = append(chosen, requests[dearest])
+		}
+	}
+	return chosen
+}
+
+func (s *worstSite) open(ctx context.Context, c *client.Client, halls []*slowHall) error {
+	put := func(h *slowHall) (holdfast.ShardID, error) {
+		e, err := eventplan.Put(ctx, c, h.spec)
+		for _, cmd := range h.opening() {
+			if err == nil {
+				err = conn.Of(c).Send(ctx, e.EventRef, cmd)
+			}
+		}
+		return e.Shard, err
+	}
+	lonely := map[holdfast.ShardID]bool{} // shards with a slow hall and no neighbour
+	for _, h := range halls {
+		shard, err := put(h)
+		if err != nil {
+			return err
+		}
+		lonely[shard] = true
+	}
+	for i := 0; len(lonely) > 0; i++ {
+		if i == 4*holdfast.ShardsMax {
+			return errors.New("no event of another organization gets onto the shard of a slow hall")
+		}
+		h := newSlowHall(fmt.Sprint("neighbour-", i), 1, func(int) []eventspec.Row { return plainRows(50, 40) })
+		h.spec.Organization = "neighbour"
+		shard, err := put(h)
+		if err != nil {
+			return err
+		}
+		if lonely[shard] {
+			delete(lonely, shard)
+			s.neighbours = append(s.neighbours, h.spec.Name)
+		}
+	}
+	session, err := s.shop.SignIn(ctx, c,
+		holdfast.User{Organization: slowOrganization, Mail: "owner@example.org", Role: holdfast.RoleOwner})
+	s.owner = &organizer.Client{URL: s.shop.Addresses[0], Token: session, HTTP: s.http}
+	for _, name := range s.neighbours {
+		err = cmp.Or(err, s.shop.Ready(ctx, name))
+	}
+	for _, h := range halls {
+		err = cmp.Or(err, s.shop.Ready(ctx, h.spec.Name))
+	}
+	return err
+}
+
+// newVisitor returns a visitor from a new address, so that no limit of a buyer or an address helps the shop.
+func (s *worstSite) newVisitor(event string, browser bool) *visitor.Visitor {
+	return visitor.New(visitor.Config{Frontends: s.shop.Addresses[:1], Event: event, HTTP: s.http, Browser: browser,
+		Address: visitor.NumberedAddress(int(s.visitors.Add(1))), Patience: 10 * time.Second})
+}
+
+// hold holds seats as a new visitor, and releases them. It returns how long the hold took.
+func (s *worstSite) hold(ctx context.Context, event string, seats visitor.SeatSelection) (time.Duration, error) {
+	v := s.newVisitor(event, false)
+	began := time.Now()
+	h, err := v.Hold(ctx, visitor.NewKey(), seats)
+	took := time.Since(began)
+	if err == nil {
+		err = v.Release(ctx, h.ID)
+	}
+	return took, err
+}
+
+func answerOf(err error) string {
+	if refused, ok := errors.AsType[*visitor.APIError](err); ok {
+		return refused.Code
+	}
+	if refused, ok := errors.AsType[*organizer.Error](err); ok {
+		return refused.Code
+	}
+	if err != nil {
+		return fmt.Sprintf("%.40s", err)
+	}
+	return "ok"
+}
+
+func (s *worstSite) visitorRequests(halls []*slowHall) (all []dearRequest) {
+	for _, h := range halls {
+		name := h.spec.Name
+		w := h.dearestWish
+		wish := &visitor.Wish{Count: int(w.Count), AllowSplit: !w.Adjacent, Wheelchairs: int(w.Wish.Wheelchairs),
+			PriceMaxMinor: w.Wish.PriceMaxMinor}
+		all = append(all, dearRequest{by: byVisitor, what: "the dearest wish", hall: name, ofShard: true,
+			send: func(ctx context.Context) string {
+				_, err := s.hold(ctx, name, visitor.SeatSelection{Wish: wish})
+				return answerOf(err)
+			}})
+		for _, path := range []string{"/e/%s", "/e/%s/seats", "/e/%s/seats?section=0", "/api/v1/events/%s",
+			"/api/v1/events/%s/map", "/api/v1/events/%s/seats"} {
+			all = append(all, dearRequest{by: byVisitor, what: "GET " + fmt.Sprintf(path, "EVENT"), hall: name,
+				send: func(ctx context.Context) string {
+					_, err := s.newVisitor(name, strings.HasPrefix(path, "/e/")).Get(ctx, fmt.Sprintf(path, name))
+					return answerOf(err)
+				}})
+		}
+	}
+	return all
+}
+
+// ownerRequest returns an operation of the slow halls' owner. It reads a file to its end.
+func ownerRequest[In, Out any](s *worstSite, what, hall string, op organizer.Operation[In, Out], in In) dearRequest {
+	return dearRequest{by: byOrganization, what: what, hall: hall, ofShard: hall != "",
+		send: func(ctx context.Context) string {
+			out, err := op.Call(ctx, s.owner, in)
+			if file, ok := any(out).(organizer.File); ok && err == nil {
+				err = file.Write(io.Discard)
+			}
+			return answerOf(err)
+		}}
+}
+
+func (s *worstSite) ownerRequests(ctx context.Context, halls []*slowHall) (all []dearRequest, _ error) {
+	for _, h := range halls {
+		event := organizer.EventRef{Event: h.spec.Name}
+		exported, err := organizer.ExportEvent.Call(ctx, s.owner, event)
+		if err != nil {
+			return nil, err
+		}
+		changed := organizer.EventFile{File: strings.Replace(exported.File, "title: ", "title: New ", 1)}
+		all = append(all,
+			ownerRequest(s, "read the event", event.Event, organizer.GetEvent, event),
+			ownerRequest(s, "export the file", event.Event, organizer.ExportEvent, event),
+			ownerRequest(s, "plan a change", event.Event, organizer.PlanEvent, changed),
+			ownerRequest(s, "report of sales", event.Event, organizer.GetReport,
+				organizer.ReportRequest{EventRef: event, Report: "sales", Format: "xlsx"}))
+	}
+	var picture, logo bytes.Buffer
+	encoder := png.Encoder{CompressionLevel: png.BestSpeed}
+	if err := cmp.Or(png.Encode(&picture, image.NewNRGBA64(image.Rect(0, 0, 6000, 6000))),
+		encoder.Encode(&logo, image.NewNRGBA(image.Rect(0, 0, 5000, 5000)))); err != nil {
+		return nil, err
+	}
+	const head = "name: plan\ntitle: Plan\ncurrency: eur\ntiers: [{name: all, price: '1.00'}]\n"
+	withPicture := organizer.EventFile{File: head + "sections: [{name: Floor, tier: all, capacity: 1}]\npicture: a.png\n",
+		Files: map[string][]byte{"a.png": picture.Bytes()}}
+	emptyRows := "  - {name: A, rows: [" + strings.Repeat("{},", eventspec.RowsMax) + "]}\n"
+	return append(all,
+		ownerRequest(s, "plan with a blank picture of 36 megapixels", "", organizer.PlanEvent, withPicture),
+		ownerRequest(s, "a blank logo of 25 megapixels", "", organizer.UpdateProfile,
+			organizer.ProfileUpdate{Logo: logo.Bytes()}),
+		ownerRequest(s, "plan with 260,000 wrong rows", "", organizer.PlanEvent,
+			organizer.EventFile{File: head + "sections:\n" + strings.Repeat(emptyRows, 4)}),
+		ownerRequest(s, "plan with a list of 2,000,000", "", organizer.PlanEvent,
+			organizer.EventFile{File: head + "sections: [" + strings.Repeat("a,", 2_000_000) + "]"}),
+	), nil
+}
+
+// watchMemory samples the resident memory of the frontend that gets the requests. stop returns the peak in MB.
+func (s *worstSite) watchMemory() (stop func() float64) {
+	var peak int
+	var sampling sync.WaitGroup
+	done := make(chan struct{})
+	sampling.Go(func() {
+		frontend, err := procfs.NewProc(s.shop.Frontends[0].PID())
+		for err == nil {
+			var stat procfs.ProcStat
+			stat, err = frontend.Stat()
+			peak = max(peak, stat.ResidentMemory())
+			select {
+			case <-done:
+				return
+			case <-time.After(10 * time.Millisecond):
+			}
+		}
+	})
+	return func() float64 {
+		close(done)
+		sampling.Wait()
+		return megabytes(uint64(peak))
+	}
+}
+
+func (s *worstSite) measure(ctx context.Context, r dearRequest) cost {
+	if r.by == byVisitor { // the first visitor fills caches, which no visitor can empty
+		r.send(ctx)
+	}
+	peak := s.watchMemory()
+	began := localcluster.TotalCPUTime(s.cluster.Processes())
+	answer := r.send(ctx)
+	return cost{By: r.by, What: r.what, Hall: r.hall, Answer: answer,
+		CPUMs: inMilliseconds(localcluster.TotalCPUTime(s.cluster.Processes()) - began), MemoryMB: peak()}
+}
+
+// flood sends a request from all senders, while buyers of the other organization begin a hold every 10 ms. They do not
+// wait for each other, so a pause counts against every hold that it delays.
+func (s *worstSite) flood(ctx context.Context, r dearRequest, f worstFlags) floodCosts {
+	costs := floodCosts{By: r.by, What: r.what, Hall: r.hall}
+	peak := s.watchMemory()
+	sending, stop := context.WithCancel(ctx)
+	var senders, buyers sync.WaitGroup
+	var sent atomic.Int64
+	for range f.senders {
+		senders.Go(func() {
+			for sending.Err() == nil {
+				sent.Add(1)
+				r.send(sending)
+			}
+		})
+	}
+	var mu sync.Mutex // guards took and costs
+	var took []time.Duration
+	tick := time.Tick(10 * time.Millisecond)
+	for i, end := 0, time.Now().Add(f.duration); time.Now().Before(end) && ctx.Err() == nil; i++ {
+		<-tick
+		buyers.Go(func() {
+			d, err := s.hold(ctx, s.neighbours[i%len(s.neighbours)], visitor.SeatSelection{Best: &visitor.Best{Count: 2}})
+			mu.Lock()
+			defer mu.Unlock()
+			took = append(took, d)
+			if err != nil {
+				costs.HoldsFailed++
+			}
+		})
+	}
+	buyers.Wait()
+	stop()
+	senders.Wait()
+	slices.Sort(took)
+	costs.Sent = int(sent.Load())
+	costs.MemoryMB = peak()
+	costs.Holds = len(took)
+	costs.HoldP99Ms = timing.Percentile(took, 99)
+	return costs
+}
