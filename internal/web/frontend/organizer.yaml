@@ -1146,11 +1146,23 @@ paths:
         "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/order-changes:
+    get:
+      operationId: listAllOrderChanges
+      summary: "List the orders of all events that have changed since a cursor"
+      description: "It is ListOrderChanges for all events of the organization, offloaded ones included. After an event has moved to another shard, its orders are listed once more. A page has orders of at most 25 events, so it can be shorter than the limit although there are more. Roles: owner, box-office, support, auditor. Command: holdfast order feed."
+      parameters:
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/OrderList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/orders/search:
     post:
       operationId: findOrders
       summary: "Find a caller's orders in all events, by name, address, code or seat"
-      description: "It searches all events of the organization, the newest first, and forgives mistakes of spelling. One request reads about 50,000 orders or 200 events. If events are left, the response has a cursor for them, even without items. It uses POST to keep buyers' names out of URLs. Roles: owner, box-office, support, auditor. Command: holdfast order search."
+      description: "It searches all events of the organization, the newest first, and forgives mistakes of spelling. A code or a whole address is looked up in an index. For any other text, one request reads about 50,000 orders or 200 events. If events are left, the response has a cursor for them, even without items. It uses POST to keep buyers' names out of URLs. Roles: owner, box-office, support, auditor. Command: holdfast order search."
       parameters:
         - {name: cursor, in: query, required: false, schema: {type: string}}
         - {name: limit, in: query, required: false, schema: {type: integer}}
@@ -1184,6 +1196,18 @@ paths:
       description: "It reads the organization's quotas and payment accounts, which only an operator can change. Roles: owner, auditor. Command: holdfast organization list."
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/OrganizationList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/sales:
+    get:
+      operationId: getDailySales
+      summary: "Read the sales of each day, across events"
+      description: "It adds up each of some days over all events of the organization. Its amounts are those of the ledger. Roles: owner, box-office, support, auditor, viewer. Command: holdfast report days."
+      parameters:
+        - {name: from, in: query, required: false, description: "the first day, such as 2027-03-08; by default the last day is today, in UTC", schema: {type: string}}
+        - {name: days, in: query, required: false, description: "how many days, up to 366; by default 7", schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/DailySales"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/takings:
@@ -1662,6 +1686,14 @@ components:
       type: object
       required: [capacity, free, held, paying, sold, blocked]
       description: Counts holds the number of seats in each state.
+    DailySales:
+      properties:
+        days: {items: {$ref: '#/components/schemas/DayTotal'}, type: array, description: 'of each day on which something was booked, oldest first'}
+        totals: {items: {$ref: '#/components/schemas/DayTotal'}, type: array, description: of all these days together}
+      additionalProperties: false
+      type: object
+      required: [days, totals]
+      description: DailySales has a total for each currency and mode.
     DateList:
       properties:
         show: {type: string}
@@ -1689,6 +1721,21 @@ components:
       type: object
       required: [name, action]
       description: DatePlan is what the file of a show would do to one date.
+    DayTotal:
+      properties:
+        day: {type: string, description: 'such as 2027-03-12, in the time zone of each venue'}
+        test: {type: boolean, description: of events whose payments are in test mode}
+        currency: {type: string, pattern: '^[a-z]{3}$'}
+        orders: {type: integer}
+        tickets: {type: integer, description: 'sold, without extras'}
+        tickets_back: {type: integer, description: 'refunded or never paid, whenever they were sold'}
+        sales_minor: {type: integer}
+        credits_minor: {type: integer, description: money that went back is negative}
+        gross_minor: {type: integer, description: both together}
+      additionalProperties: false
+      type: object
+      required: [test, currency, orders, tickets, tickets_back, sales_minor, credits_minor, gross_minor]
+      description: DayTotal is what was sold and what went back on one day, in one currency.
     Defaults:
       properties:
         seller_name: {type: string}
@@ -1795,6 +1842,7 @@ components:
         name: {type: string}
         title: {type: string}
         show: {type: string, description: events with the same show are its dates}
+        organization: {type: string}
         shard: {type: integer}
         doors_at: {type: string, format: date-time}
         starts_at: {type: string, format: date-time}
@@ -2853,6 +2901,7 @@ components:
         name: {type: string}
         title: {type: string}
         show: {type: string, description: events with the same show are its dates}
+        organization: {type: string}
         shard: {type: integer}
         doors_at: {type: string, format: date-time}
         starts_at: {type: string, format: date-time}
