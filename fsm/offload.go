@@ -38,8 +38,8 @@ type ColdEvent struct {
 	OffloadedMs int64 // wall clock of the OffloadEvent command
 	closedMs    int64 // wall clock since which the sale is known to be closed
 	indexed     indexedEvent
-	show        eventspec.ShowKey
-	firstDate   holdfast.EventID // see eventLife
+	show        eventspec.ShowKey // zero for a deleted draft
+	firstDate   holdfast.EventID  // see eventLife
 }
 
 // Export returns the event's export if the state has all of it, and otherwise nil.
@@ -110,9 +110,9 @@ func (m *Machine) ColdChanges() ColdChanges { return m.output.cold }
 // go beyond holdfast.EventsInMemoryMax, so an offloaded event can return to a shard that takes no new ones.
 const eventIndexes = math.MaxUint16
 
-// offloadEvent replaces a finished event by its export. Its records in the audit log stay.
+// offloadEvent replaces a finished or deleted event by its export. Its records in the audit log stay.
 func (m *Machine) offloadEvent(c *command.OffloadEvent) holdfast.Outcome {
-	e := m.liveEvent(c.Event)
+	e := m.event(c.Event)
 	switch {
 	case m.Cold(c.Event) != nil:
 		return holdfast.OK
@@ -129,6 +129,9 @@ func (m *Machine) offloadEvent(c *command.OffloadEvent) holdfast.Outcome {
 	if e.life.Over {
 		cold.closedMs = e.endMs()
 	}
+	if e.spec.Status == eventspec.StatusDeleted {
+		cold.show = eventspec.ShowKey{}
+	}
 	cold.Listing = e.listing()
 	cold.Performers = ""
 	cold.indexed = m.state.indexForOffload(e)
@@ -140,9 +143,10 @@ func (m *Machine) offloadEvent(c *command.OffloadEvent) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// isFinished reports whether the event sells nothing more. An event without a date is finished once its sale is closed.
+// isFinished reports whether the event sells nothing more. An event without a date is finished once its sale is closed,
+// and so is the placeholder of a deleted draft.
 func (e *event) isFinished() bool {
-	return e.saleState == holdfast.SaleClosed && e.spec.Status != eventspec.StatusDeleted &&
+	return e.saleState == holdfast.SaleClosed &&
 		(e.life.Over || e.endMs() == 0 || e.spec.Status == eventspec.StatusCancelled)
 }
 
@@ -187,7 +191,7 @@ func (m *Machine) NextOffload(nowMs, afterMs int64) holdfast.EventID {
 	var finished []*event
 	units := 0
 	for _, e := range m.state.events {
-		if e.isFinished() {
+		if m.state.showIsFinished(e) { // past dates of a show that goes on must stay, so they cannot make room
 			finished = append(finished, e)
 			units += e.units.Len()
 		}
@@ -201,7 +205,7 @@ func (m *Machine) NextOffload(nowMs, afterMs int64) holdfast.EventID {
 		return cmp.Compare(max(a.endMs(), a.life.ReloadedMs), max(b.endMs(), b.life.ReloadedMs))
 	})
 	for _, e := range finished {
-		isOld := crowded // for an event that was cancelled, or has no date
+		isOld := crowded // for an event that was cancelled or deleted, or has no date
 		if e.life.ReloadedMs != 0 {
 			isOld = e.life.ReloadedMs+min(afterMs, reloadedStayMs) <= nowMs
 		} else if e.life.Over {

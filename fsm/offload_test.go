@@ -79,3 +79,20 @@ func TestViewOfOneEventDoesNotCopyTheOthers(t *testing.T) {
 	}
 	equal(t, "allocations beside 100 events", allocations(100), allocations(1))
 }
+
+func TestPastDatesOfARunningShowDoNotCrowdAShard(t *testing.T) {
+	s := newShard(t)
+	var cmds []command.Command
+	for id := holdfast.EventID(1); id <= finishedInMemory+3; id++ {
+		put := putSmall(id)
+		if id > 1 {
+			put.Spec.Details.Show = fmt.Sprint("show-", uint32(id%2))
+		}
+		cmds = append(cmds, put, &command.SetSale{Header: put.Header, State: holdfast.SaleOpen})
+		if id <= finishedInMemory+1 { // the last date of each show goes on
+			cmds = append(cmds, &command.SetSale{Header: put.Header, State: holdfast.SaleClosed})
+		}
+	}
+	s.entry(0, cmds...)
+	equal(t, "due", s.m.NextOffload(s.m.WallMs(), 30*86_400_000), 0)
+}

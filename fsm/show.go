@@ -35,10 +35,13 @@ func (m *Machine) indexShows() {
 func (s *state) datesByShow() map[eventspec.ShowKey][]holdfast.EventID {
 	shows := make(map[eventspec.ShowKey][]holdfast.EventID, len(s.events)+len(s.cold))
 	for _, cold := range s.cold {
-		shows[cold.show] = append(shows[cold.show], cold.Event)
+		if cold.show.Name != "" {
+			shows[cold.show] = append(shows[cold.show], cold.Event)
+		}
 	}
 	for _, e := range s.events {
-		if key := e.spec.ShowKey(); e.spec.Status != eventspec.StatusDeleted {
+		if e.spec.Status != eventspec.StatusDeleted {
+			key := e.spec.ShowKey()
 			shows[key] = append(shows[key], e.id)
 		}
 	}
@@ -160,11 +163,15 @@ func (m *Machine) coldDatesFor(e *event, kind command.Kind) []holdfast.EventID {
 	})
 }
 
+// showIsFinished reports whether every date of the event's show is finished.
+func (s *state) showIsFinished(e *event) bool {
+	goesOn := func(index uint16) bool { return !s.events[index].isFinished() }
+	return e.isFinished() && !slices.ContainsFunc(e.otherDates, goesOn)
+}
+
 // showCanBeOffloaded reports whether every date of the event's show is finished, and has no pending work.
 func (m *Machine) showCanBeOffloaded(e *event) bool {
-	dates := m.state.showOf(e)
-	goesOn := func(date *event) bool { return !date.isFinished() }
-	return !slices.ContainsFunc(dates, goesOn) && !slices.ContainsFunc(dates, m.mustStayInMemory)
+	return m.state.showIsFinished(e) && !slices.ContainsFunc(m.state.showOf(e), m.mustStayInMemory)
 }
 
 // OpenOtherDates tells the view how to reach a date that it lacks, because that date or the view's own is offloaded. open

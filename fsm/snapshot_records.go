@@ -14,7 +14,7 @@ import (
 
 const (
 	snapshotMagic  = "holdfast snapshot\n"
-	snapshotFormat = 3
+	snapshotFormat = 4
 )
 
 // These numbers identify the parts of a snapshot. They are stored on disk: never change them, only add new ones.

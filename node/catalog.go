@@ -33,6 +33,9 @@ func (n *Node) Catalog(ctx context.Context, allowStale bool) (*catalog.Catalog, 
 	return n.catalog, at, err
 }
 
+// catalogFunc is the type of Node.Catalog.
+type catalogFunc func(ctx context.Context, allowStale bool) (*catalog.Catalog, holdfast.LogPosition, error)
+
 // reportFinishedEvents is a task of the directory's leader. It tells the directory which events have finished in their
 // shards, so that they count against its limits no more.
 func (g *group) reportFinishedEvents(ctx context.Context) {

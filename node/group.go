@@ -16,7 +16,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/cluster/admission"
-	"github.com/holdfast-db/holdfast/internal/cluster/catalog"
 	"github.com/holdfast-db/holdfast/internal/cluster/outbox"
 	"github.com/holdfast-db/holdfast/internal/cluster/tally"
 	"github.com/holdfast-db/holdfast/internal/cluster/transport"
@@ -40,15 +39,15 @@ type group struct {
 	storage           *storage.Store
 	peers             *transport.Peers
 	mux               *transport.Mux
-	coldCache         *coldstore.Cache                                                                           // shared by all groups of the node
-	offloadAfter      time.Duration                                                                              // see Config.OffloadAfter
-	autoReplace       bool                                                                                       // see Config.AutoReplace
-	ordersPerSecond   float64                                                                                    // the payment provider's rate limit; 0: no limit
-	snapshotSemaphore chan struct{}                                                                              // semaphore for taking snapshots, shared by all groups of the node
-	catalog           func(ctx context.Context, allowStale bool) (*catalog.Catalog, holdfast.LogPosition, error) // Node.Catalog
-	directoryGroup    func() *group                                                                              // returns the Raft group of shard 0, the directory
-	onApplied         func()                                                                                     // called after entries have been applied
-	requestRestart    func(reason string)                                                                        // asks the node to replace this group with a new one
+	coldCache         *coldstore.Cache // shared by all groups of the node
+	offloadAfter      time.Duration    // see Config.OffloadAfter
+	autoReplace       bool             // see Config.AutoReplace
+	ordersPerSecond   float64          // the payment provider's rate limit; 0: no limit
+	snapshotSemaphore chan struct{}    // semaphore for taking snapshots, shared by all groups of the node
+	catalog           catalogFunc
+	directoryGroup    func() *group       // returns the Raft group of shard 0, the directory
+	onApplied         func()              // called after entries have been applied
+	requestRestart    func(reason string) // asks the node to replace this group with a new one
 
 	stores        *storage.Shard // the shard's log, votes, snapshots and archive
 	transport     *transport.RaftTransport

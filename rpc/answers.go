@@ -27,6 +27,7 @@ var nodeAnswers = query.Table(
 	query.Answer(query.Events, (*reading).events),
 	query.Answer(query.EventChanges, (*reading).eventChanges),
 	query.Answer(query.Event, (*reading).event),
+	query.Answer(query.HoldObstacle, (*reading).holdObstacle),
 	query.Answer(query.Plan, (*reading).plan),
 	query.Answer(query.WishChoices, (*reading).wishChoices),
 	query.Answer(query.RefundPreview, (*reading).refundPreview),
@@ -69,6 +70,14 @@ func (r *reading) eventChanges(c *query.Call, since holdfast.EventListVersion) (
 		return holdfast.EventChanges{}, err
 	}
 	return events.Changes(since), nil
+}
+
+func (r *reading) holdObstacle(c *query.Call, _ query.None) (_ string, err error) {
+	// The read proves that this node leads the shard, and that a majority follows it.
+	if r.at, err = r.node.Read(r.ctx, c.Shard, c.Stale, func(*fsm.Machine) {}); err != nil {
+		return "", err
+	}
+	return r.node.HoldObstacle(c.Shard), nil
 }
 
 func (r *reading) event(c *query.Call, _ query.None) (e view.Event, err error) {

@@ -9,10 +9,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/directory"
+	"github.com/holdfast-db/holdfast/node"
 )
 
-// The directory and a shard each store an event's name and organization, and neither state machine can see the other.
-// A shard never lets the two change. This file keeps them equal when an event is created, and when its name is freed.
+// The directory and a shard each store an event's name, show and organization, and neither can see the other.
+// A shard never lets them change. This file keeps them equal when an event is created, and when its name is freed.
 // It reads this node's replicas, which may lag; what it looks for never changes back, so a lag only causes a retry.
 
 // checkNames returns an error if a command of the batch would make the directory and a shard disagree about an event.
@@ -59,6 +60,8 @@ func (s *Server) checkCreation(
 		field = "name"
 	case a.Organization != spec.Organization:
 		field = "organization"
+	case a.Show != spec.ShowName():
+		field = "show"
 	case a.Shard != shard:
 		field = "shard"
 	default:
@@ -75,7 +78,8 @@ func (s *Server) checkDeleted(ctx context.Context, id holdfast.EventID) error {
 		return err
 	}
 	var spec *eventspec.Spec
-	if _, err := s.node.Read(ctx, a.Shard, true, func(m *fsm.Machine) { spec = m.Spec(id) }); err != nil {
+	_, err = s.node.Read(node.ForEvent(ctx, id), a.Shard, true, func(m *fsm.Machine) { spec = m.Spec(id) })
+	if err != nil {
 		return err
 	}
 	if spec == nil || spec.Status != eventspec.StatusDeleted {

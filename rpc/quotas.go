@@ -186,7 +186,7 @@ type holdings struct {
 	holdfast.Organization
 	catalog *catalog.Catalog
 	events  []*heldEvent
-	deleted int             // number of deleted events
+	deleted int             // number of deleted drafts that are not offloaded yet
 	users   map[string]bool // by mail address; invited people included
 }
 
@@ -330,7 +330,10 @@ func allEvents(*heldEvent) bool          { return true }
 
 // used returns how much of each quota the users, and the events that count, need.
 func (h *holdings) used(counts func(*heldEvent) bool) holdfast.Quotas {
-	used := holdfast.Quotas{Events: int64(h.deleted), Users: int64(len(h.users))}
+	used := holdfast.Quotas{Users: int64(len(h.users))}
+	if counts(&heldEvent{finished: true}) {
+		used.Events = int64(h.deleted)
+	}
 	pictures := map[[32]byte]bool{}
 	for _, e := range h.events {
 		if !counts(e) {
@@ -383,6 +386,10 @@ type meter struct {
 	at    time.Time
 }
 
+func (m *meter) levelAt(now time.Time, perMinute float64) float64 {
+	return max(m.level-now.Sub(m.at).Minutes()*perMinute, 0)
+}
+
 func (all *meters) of(name string) *meter {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -413,7 +420,7 @@ func (s *Server) checkRate(ctx context.Context, name string, commands int64, sca
 	defer s.meters.mu.Unlock()
 	limit := float64(perMinute)
 	now := time.Now()
-	m.level = max(m.level-now.Sub(m.at).Minutes()*limit, 0)
+	m.level = m.levelAt(now, limit)
 	m.at = now
 	if excess := m.level + min(float64(commands), limit) - limit; excess > 0 { // an empty bucket takes any batch
 		return &holdfast.Error{Kind: holdfast.Overloaded, Field: "quota",

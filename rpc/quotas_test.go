@@ -3,6 +3,7 @@ package rpc_test
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -53,8 +54,9 @@ func TestEveryQuota(t *testing.T) {
 					case "access-codes":
 						err = accesscode.PutHashes(ctx, c, first.EventRef, eventspec.CodeScope{}, holdfast.AccessCode{byte(n)})
 					case "users":
-						err = conn.Of(c).SubmitToDirectory(ctx, &command.PutUser{User: holdfast.User{Organization: organization, Mail: fmt.Sprint(n, "@example.org"),
-							Role: holdfast.RoleViewer}})
+						user := holdfast.User{Organization: organization, Mail: fmt.Sprint(n, "@example.org"), Role: holdfast.RoleViewer}
+						expires := time.Now().Add(time.Hour)
+						err = conn.Of(c).SubmitToDirectory(ctx, &command.PutInvitation{User: user, ExpiresMs: expires.UnixMilli()})
 					case "commands-per-minute":
 						err = conn.Of(c).Send(ctx, first.EventRef, &command.SetSale{State: holdfast.SaleOpen})
 					default:
@@ -196,6 +198,72 @@ func TestUsersNameOnlyTheirOwnPaymentAccounts(t *testing.T) {
 		if e, err := c.Event(ctx, client.Named("own")); err != nil || len(e.PaymentAccounts) != 1 ||
 			e.PaymentAccounts[0].Name != "acct_acme" {
 			t.Errorf("the owner sees the accounts %v, %v", e.PaymentAccounts, err)
+		}
+	})
+}
+
+func TestDeletedDraftsCountAgainstNoQuota(t *testing.T) {
+	inCluster(t, 1, 1, func(t *testing.T, s *served) {
+		g := guard(t, s)
+		ctx := t.Context()
+		c := g.staff(owner)
+		must(t, admin.Of(g.operator).PutOrganization(ctx, holdfast.Organization{Name: "acme", Quotas: holdfast.Quotas{Events: 1}}))
+		draft := fieldOf("acme", "idea", 10)
+		draft.Status = eventspec.StatusDraft
+		var last eventplan.Applied
+		for range 16 {
+			var err error
+			last, err = eventplan.Put(ctx, c, draft)
+			must(t, err)
+			must(t, eventplan.Delete(ctx, c, last.EventRef))
+		}
+		if _, err := eventplan.Put(ctx, c, draft); err == nil || !strings.Contains(err.Error(), "not offloaded") {
+			t.Fatalf("17 times the quota in memory: %v", err)
+		}
+		must(t, conn.Of(g.operator).Send(ctx, last.EventRef, &command.OffloadEvent{}))
+		s.onSale(c, fieldOf("acme", "idea", 10))
+
+		all, err := s.Processes[0].Server.QuotaUsage(ctx)
+		must(t, err)
+		for _, want := range []holdfast.Usage{
+			{Limit: "quota_events", Of: "acme", Used: 1, Max: 1},
+			{Limit: "quota_events_in_memory", Of: "acme", Used: 16, Max: 16},
+		} {
+			if !slices.Contains(all, want) {
+				t.Errorf("the usage %v lacks %v", all, want)
+			}
+		}
+	})
+}
+
+// Two organizations ask for one name at the same moment: one for a show, and the other for an event.
+func TestOneNameHasOneOwner(t *testing.T) {
+	inCluster(t, 1, 2, func(t *testing.T, s *served) {
+		g := guard(t, s)
+		acme := g.staff(owner)
+		rival := g.staff(holdfast.User{Organization: "rival", Mail: "rob@example.org", Role: holdfast.RoleOwner})
+		for n := range 10 {
+			name := fmt.Sprint("hamlet-", n)
+			date := fieldOf("acme", name+"-premiere", 10)
+			date.Details.Show = name
+			var showErr, eventErr error
+			var both sync.WaitGroup
+			both.Go(func() { _, showErr = eventplan.Put(t.Context(), acme, date) })
+			both.Go(func() { _, eventErr = eventplan.Put(t.Context(), rival, fieldOf("rival", name, 10)) })
+			both.Wait()
+			if showErr != nil && eventErr != nil || !errors.Is(errors.Join(showErr, eventErr), holdfast.NameTaken) {
+				t.Errorf("the show: %v; the event: %v", showErr, eventErr)
+			}
+		}
+
+		// A shard takes no other show than the one that the directory has reserved.
+		spec := fieldOf("rival", "harmless", 10)
+		assigned, err := conn.Of(rival).SubmitToShard(t.Context(), holdfast.Directory, &command.AssignEvent{Spec: spec})
+		must(t, err)
+		spec.Details.Show = "hamlet-0"
+		event := holdfast.EventRef{ID: assigned.Event, Shard: assigned.Shard}
+		if err := conn.Of(rival).Send(t.Context(), event, &command.PutEvent{Spec: spec}); err == nil {
+			t.Error("an event was created as a date of a show that it has not reserved")
 		}
 	})
 }

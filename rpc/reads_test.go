@@ -67,6 +67,9 @@ func validRequest(read *query.Row, event holdfast.EventRef) *api.ReadRequest {
 	if wish, ok := request.Interface().(*query.WishChoicesRequest); ok {
 		*wish = query.WishChoicesRequest{Count: 2}
 	}
+	if filter, ok := request.Interface().(*holdfast.EventFilter); ok {
+		*filter = holdfast.EventFilter{}
+	}
 	req := &api.ReadRequest{Read: read.Name, Request: codec.Append(nil, request.Interface())}
 	if !read.Is(query.OfDirectory) {
 		req.Shard = uint32(event.Shard)

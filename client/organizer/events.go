@@ -10,11 +10,20 @@ import (
 const eventBytesMax = 8 << 20
 
 // ListEvents lists the organization's events, drafts included, oldest first.
-var ListEvents = define[ListRequest, EventList](Row{Name: "listEvents", Route: "GET /events",
+var ListEvents = define[EventsRequest, EventList](Row{Name: "listEvents", Route: "GET /events",
 	Roles: AllStaff, Command: "event list",
 	Summary: "List the events",
 	Columns: "event name shard title",
 })
+
+// EventsRequest asks for a page of events.
+type EventsRequest struct {
+	Name        string `json:"-" query:"name" help:"only the event that has this name"`
+	Show        string `json:"-" query:"show" help:"only the dates of the show that has this name"`
+	NewestFirst bool   `json:"-" query:"newest_first" help:"begin with the event that was created last"`
+	Cursor      string `json:"-" query:"cursor"`
+	Limit       int    `json:"-" query:"limit"`
+}
 
 // EventList is a page of events.
 type EventList struct {

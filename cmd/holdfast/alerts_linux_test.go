@@ -330,6 +330,10 @@ func (d *alertDrill) machineFaults() {
 			d.Cleanup(func() { idle.Close() })
 		}
 	})
+	d.expect("LimitNear", func() {
+		d.do("organization set crowded --users 1")
+		d.do("user set crowded anna@example.org owner")
+	})
 	d.expectWhile("DiskSlow ReplicaBehind ClockWrong", "n3.hung", "n3.late")
 	d.expectWhile("HoldsSlow", "n1.slow", "n2.slow", "n3.slow")
 	d.expectWhile("DiskFillingUp CommandsRejected", "n1.full", "n2.full", "n3.full")

@@ -66,6 +66,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has less than 1 GiB of disk left"
           runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/operating/runbook.md#holdfastdiskfillingup
+      - alert: HoldfastLimitNear
+        expr: max by (job, limit, of) (holdfast_limit_used / holdfast_limit_max) >= 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the limit {{ $labels.limit }} {{ $labels.of }} is used"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/operating/runbook.md#holdfastlimitnear
       - alert: HoldfastClockWrong
         expr: abs(holdfast_node_clock_offset_seconds) > 0.25
         for: 5m

@@ -14,7 +14,7 @@ http:
     frontends:
       loadBalancer:
         servers: [{url: "http://10.0.0.11:8080"}, {url: "http://10.0.0.12:8080"}]
-        healthCheck: {path: /readyz, interval: 1s}
+        healthCheck: {path: "/readyz?exclude=sales", interval: 1s}
 tls:
   stores:
     default:

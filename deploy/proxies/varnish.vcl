@@ -5,7 +5,7 @@ vcl 4.1;
 import directors;
 
 probe default {
-    .url = "/readyz";
+    .url = "/readyz?exclude=sales";
     .interval = 1s;
     .timeout = 5s; # a busy frontend is not a dead one
     .window = 2;

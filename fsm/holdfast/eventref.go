@@ -37,7 +37,7 @@ type EventSummary struct {
 // Limits of an EventFilter.
 const (
 	EventsPerPageMax = 1000
-	FilterNamesMax   = 32
+	FilterNamesMax   = 256
 )
 
 // EventFilter selects events from the list. Its zero value selects all that the caller may see, ordered by id.
@@ -52,6 +52,13 @@ type EventFilter struct {
 	// FromMs leaves out the events that have ended by this Unix time in milliseconds. It needs ByDate.
 	FromMs int64 `cbor:",omitzero"`
 
+	// OffloadedFromMs selects the events that were offloaded at this Unix time in milliseconds or later, in that order.
+	OffloadedFromMs int64 `cbor:",omitzero"`
+	// NewestFirst reverses the order by id.
+	NewestFirst bool `cbor:",omitzero"`
+	// After begins a list by id behind this event, in either direction. Cursor overrides it.
+	After EventID `cbor:",omitzero"`
+
 	Cursor string `cbor:",omitzero"` // EventPage.Next of the page before
 	Limit  int    `cbor:",omitzero"` // events on the page; 0: EventsPerPageMax
 }
@@ -63,6 +70,8 @@ func (f *EventFilter) Validate() error {
 		return &Error{Kind: Invalid, Field: "names", Message: fmt.Sprintf("at most %d names", FilterNamesMax)}
 	case f.FromMs != 0 && !f.ByDate:
 		return &Error{Kind: Invalid, Field: "from", Message: "only a list by date can begin at a time"}
+	case f.ByDate && f.OffloadedFromMs != 0, (f.ByDate || f.OffloadedFromMs != 0) && (f.NewestFirst || f.After != 0):
+		return &Error{Kind: Invalid, Field: "order", Message: "a list is by id, by date or by the time of the offload"}
 	case f.Limit < 0 || f.Limit > EventsPerPageMax:
 		return &Error{Kind: Invalid, Field: "limit", Message: fmt.Sprintf("at most %d events", EventsPerPageMax)}
 	}

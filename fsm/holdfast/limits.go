@@ -86,3 +86,14 @@ const _ = uint(CommandBytesMax - (UnitsPerBlockMax*5 + 64))
 // TracesPerBatchMax limits how many OpenTelemetry traces one batch of commands can take part in. The leader records no
 // spans for traces beyond the limit.
 const TracesPerBatchMax = 64
+
+// Usage says how much of a limit is used.
+type Usage struct {
+	Limit     string // its name in docs/operating/limits.md
+	Of        string // the shard, organization, show or event that has this limit; empty for the cluster
+	Used, Max int64
+}
+
+// IsNotable reports whether half of the limit is used. Limits that each organization, show or event has are reported only
+// then, so that the number of metrics does not grow with the site.
+func (u Usage) IsNotable() bool { return 2*u.Used >= u.Max }

@@ -24,7 +24,7 @@ const (
 // Quotas limit an organization's share of what all organizations have in common. A field that is 0 takes its default.
 // The same struct reports how much is used. Finished events, with their seats, pictures and codes, do not count.
 type Quotas struct {
-	Events       int64 `cbor:"1,keyasint,omitzero"` // deleted drafts included, because a shard keeps a record of each
+	Events       int64 `cbor:"1,keyasint,omitzero"` // drafts included
 	Seats        int64 `cbor:"2,keyasint,omitzero"` // seats, standing places and extras of all events
 	EventBytes   int64 `cbor:"3,keyasint,omitzero"` // encoded size of the descriptions of all events
 	Pictures     int64 `cbor:"4,keyasint,omitzero"` // different pictures

@@ -79,7 +79,8 @@ const (
 	InvitationUnknown Outcome = 172
 	// WebhookUnknown: the organization has no such webhook.
 	WebhookUnknown Outcome = 173
-	// NameTaken: the organization has another API key of this name, or another webhook with this address.
+	// NameTaken: another show has reserved the name of a new event or of its show. Or the organization has another API
+	// key of this name, or another webhook with this address.
 	NameTaken Outcome = 175
 	// OrganizationFull: there is no room for more of an organization's translations, invitations or webhooks.
 	OrganizationFull Outcome = 174
@@ -362,7 +363,10 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"confirmation_required",
 		"the change affects people who have tickets; nothing was changed: repeat it with a confirmation",
 	},
-	EventsFull: {"events_full", "the maximum number of events is reached; nothing was changed"},
+	EventsFull: {
+		"events_full",
+		"the shard has no room for another event; nothing was changed: an operator can offload finished events with holdfast event offload, or add a shard with holdfast cluster shards add",
+	},
 	EventMoved: {
 		"event_moved",
 		"the event has moved to another shard, or is moving; nothing was changed: send a new command to the shard in this answer",
@@ -381,7 +385,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 	},
 	PicturesFull: {
 		"pictures_full",
-		"the shard stores the maximum number of different pictures; the event has none now: use the picture of another event",
+		"the unfinished events of the shard have the maximum number of different pictures; the event has none now: use the picture of another event, or ask an operator to move it with holdfast event move",
 	},
 	NotAnOwner: {"not_an_owner", "you are no longer an owner of the organization; nothing was changed"},
 	ProfileChanged: {
@@ -394,7 +398,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 	},
 	NameTaken: {
 		"name_taken",
-		"another API key has this name, or another webhook this address; nothing was changed",
+		"another event, show or API key has this name, or another webhook this address; nothing was changed",
 	},
 	WebhookUnknown: {"webhook_unknown", "the organization has no such webhook; nothing was changed"},
 	OrganizationFull: {
@@ -403,9 +407,12 @@ var outcomeTexts = map[Outcome]outcomeText{
 	},
 	UsersFull: {
 		"users_full",
-		"the maximum number of users is reached; nothing was changed: remove users who have left",
+		"the cluster has the maximum number of users or organizations; nothing was changed: remove users who have left",
 	},
-	CodesFull: {"codes_full", "the event has the maximum number of access codes; nothing was changed"},
+	CodesFull: {
+		"codes_full",
+		"the event has the maximum number of access codes; nothing was changed: let several people share a code by raising its uses",
+	},
 	KeysFull: {
 		"keys_full",
 		"the maximum number of frontend keys is reached, so other frontends cannot verify yours: revoke a key, or wait until one expires",

@@ -1,7 +1,8 @@
 // Package adminserver serves a process's health checks, metrics and debug endpoints on a separate port:
 //
 //	/livez          the process runs
-//	/readyz         it can serve clients; otherwise 503 and the reason
+//	/readyz         it can serve clients, and holds would succeed; otherwise 503 and the reason. ?exclude=sales
+//	                leaves out the holds
 //	/startedz       it has finished starting; this does not depend on a leader
 //	/metrics        for Prometheus
 //	/debug/pprof/   profiles of the running process
@@ -34,10 +35,11 @@ type Config struct {
 	Identity *identity.Identity // nil means no TLS
 	Metrics  *prometheus.Registry
 	// Ready returns an error while the process cannot serve clients. If the field is nil, /readyz always succeeds.
-	Ready   func() error
-	Started func() error // like Ready, but for /startedz
-	Recent  *RecentLog   // nil means no /debug/log
-	Log     *slog.Logger
+	Ready      func() error
+	CheckHolds func() error // like Ready, for what ?exclude=sales leaves out
+	Started    func() error // like Ready, but for /startedz
+	Recent     *RecentLog   // nil means no /debug/log
+	Log        *slog.Logger
 }
 
 // concurrentRequestsMax limits the concurrent requests for metrics and profiles. More are refused with status 429.
@@ -128,17 +130,15 @@ func handler(cfg Config) http.Handler {
 			}
 		})
 	}
-	for path, check := range map[string]func() error{"/livez": nil, "/readyz": cfg.Ready, "/startedz": cfg.Started} {
-		mux.HandleFunc("GET "+path, func(w http.ResponseWriter, _ *http.Request) {
-			if check != nil {
-				if err := check(); err != nil {
-					http.Error(w, err.Error(), http.StatusServiceUnavailable)
-					return
-				}
-			}
-			fmt.Fprintln(w, "ok")
-		})
-	}
+	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { answerProbe(w) })
+	mux.HandleFunc("GET /startedz", func(w http.ResponseWriter, _ *http.Request) { answerProbe(w, cfg.Started) })
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Query().Get("exclude") == "sales" {
+			answerProbe(w, cfg.Ready)
+		} else {
+			answerProbe(w, cfg.Ready, cfg.CheckHolds)
+		}
+	})
 	if cfg.Recent != nil {
 		mux.Handle("GET /debug/log", restricted(cfg.Recent))
 	}
@@ -148,4 +148,18 @@ func handler(cfg Config) http.Handler {
 	mux.Handle("GET /debug/pprof/profile", restricted(http.HandlerFunc(pprof.Profile)))
 	mux.Handle("GET /debug/pprof/trace", restricted(http.HandlerFunc(pprof.Trace)))
 	return mux
+}
+
+// answerProbe answers with the error of the first check that fails. It skips checks that are nil.
+func answerProbe(w http.ResponseWriter, checks ...func() error) {
+	for _, check := range checks {
+		if check == nil {
+			continue
+		}
+		if err := check(); err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			return
+		}
+	}
+	fmt.Fprintln(w, "ok")
 }

@@ -29,6 +29,8 @@ type Health struct {
 	Standalone bool `json:"standalone,omitempty"`
 	// Suspended is true if some shard sells nothing, because it waits for "payments resume" after a restore.
 	Suspended bool `json:"suspended,omitempty"`
+	// DiskFull is true if some shard takes no holds, because its leader is short of disk space.
+	DiskFull bool `json:"disk_full,omitempty"`
 	// FailureTolerance is the number of nodes that can fail without any shard losing its quorum.
 	FailureTolerance int           `json:"failure_tolerance"`
 	Members          int           `json:"members"`
@@ -102,6 +104,8 @@ func NewHealth(s Status) Health {
 			out.Suspended = true
 			problem("shard %s: %s", shard.Shard, holdfast.SuspendedAdvice)
 		}
+		leadsWithFullDisk := func(m memberOutput) bool { return m.DiskLow && m.Name == shard.Leader }
+		out.DiskFull = out.DiskFull || slices.ContainsFunc(s.Members, leadsWithFullDisk)
 		one.FailureTolerance = max(one.HealthyVoters-(shard.Voters/2+1), 0)
 		if one.FailureTolerance == 0 && shard.Leader != "" {
 			atLimit++
@@ -196,6 +200,8 @@ func (o Health) ToError() error {
 		}
 	case o.Suspended:
 		return &console.CheckFailed{Message: holdfast.SuspendedAdvice}
+	case o.DiskFull:
+		return &console.CheckFailed{Message: "a shard takes no holds, because its leader is short of disk space"}
 	case !o.Healthy:
 		return &console.CheckFailed{Message: "the cluster sells, but has problems"}
 	}

@@ -93,25 +93,24 @@ func defaultOrganizations(c *command, files []cli.EventFile) ([]string, error) {
 	if session != nil || err != nil || !slices.ContainsFunc(files, namesNone) {
 		return organizations, err
 	}
-	events, err := call(c, organizer.ListEvents, organizer.ListRequest{})
-	if err != nil {
-		return nil, err
-	}
 	shop, err := shopOrganization(c)
 	if err != nil {
 		return nil, err
 	}
 	for i, f := range files {
-		at := slices.IndexFunc(events.Items, func(e organizer.EventSummary) bool { return e.Name == f.Spec.Name })
-		if at < 0 && c.app.Served != nil {
-			at = slices.IndexFunc(events.Items, func(e organizer.EventSummary) bool { return e.Show == f.Spec.ShowName() })
+		if !namesNone(f) {
+			continue
 		}
-		switch {
-		case !namesNone(f):
-		case at >= 0:
-			organizations[i] = events.Items[at].Organization
-		default:
-			organizations[i] = shop
+		events, err := call(c, organizer.ListEvents, organizer.EventsRequest{Name: f.Spec.Name})
+		if err == nil && len(events.Items) == 0 && c.app.Served != nil {
+			events, err = call(c, organizer.ListEvents, organizer.EventsRequest{Show: f.Spec.ShowName()})
+		}
+		if err != nil {
+			return nil, err
+		}
+		organizations[i] = shop
+		if len(events.Items) > 0 {
+			organizations[i] = events.Items[0].Organization
 		}
 	}
 	return organizations, nil

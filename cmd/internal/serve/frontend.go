@@ -178,9 +178,10 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 		return err
 	}
 	if err := f.monitoring.serve(adminserver.Config{
-		Identity: f.Identity,
-		Metrics:  s.Metrics(),
-		Ready:    s.Ready,
+		Identity:   f.Identity,
+		Metrics:    s.Metrics(),
+		Ready:      s.Ready,
+		CheckHolds: s.CheckHolds,
 	}); err != nil {
 		return err
 	}

@@ -151,14 +151,15 @@ func (f *nodeFlags) openMonitored(
 	}
 	registry := prometheus.NewRegistry()
 	if err := f.monitoring.serve(adminserver.Config{Identity: self, Metrics: registry,
-		Ready:   probe(n.Ready, "the node is starting, or a shard has no leader"),
-		Started: probe(n.Started, "the node is starting or catching up")}); err != nil {
+		Ready:      probe(n.Ready, "the node is starting, or a shard has no leader"),
+		CheckHolds: n.CheckHolds,
+		Started:    probe(n.Started, "the node is starting or catching up")}); err != nil {
 		return err
 	}
 	if err := n.Open(ctx); err != nil {
 		return err
 	}
-	registry.MustRegister(nodeCollector{Node: n}, server.Metrics())
+	registry.MustRegister(nodeCollector{Node: n, Server: server}, server.Metrics())
 	opened.Store(true)
 	return nil
 }

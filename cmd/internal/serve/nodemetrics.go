@@ -14,7 +14,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/cluster/tally"
+	"github.com/holdfast-db/holdfast/internal/state/directory"
 	"github.com/holdfast-db/holdfast/node"
+	"github.com/holdfast-db/holdfast/rpc"
 )
 
 // This file exports a node's state and counters to Prometheus. It does no work between scrapes. The metric names
@@ -82,6 +84,10 @@ var (
 	coldMissing = define("holdfast_shard_cold_files_missing", "shard",
 		"Offloaded events whose file this node lacks, or has found damaged.")
 
+	limitUsed = define("holdfast_limit_used", "limit of",
+		"How much of a limit or quota is used. That of an organization, a show or an event appears from a half.")
+	limitMax = define("holdfast_limit_max", "limit of", "The size of that limit or quota.")
+
 	seats    = define("holdfast_event_seats", "event state", "Seats by state. Leader only.")
 	entries  = define("holdfast_queue_entries", "event state", "Queue entries by state. Leader only.")
 	sessions = define("holdfast_queue_sessions", "event", "Visitors who are shopping. Leader only.")
@@ -95,7 +101,10 @@ var (
 const eventsMax = 50
 
 // nodeCollector is the prometheus.Collector of a node. The node must be open when Collect is called.
-type nodeCollector struct{ Node *node.Node }
+type nodeCollector struct {
+	Node   *node.Node
+	Server *rpc.Server
+}
 
 // Describe implements prometheus.Collector.
 func (nodeCollector) Describe(to chan<- *prometheus.Desc) {
@@ -128,6 +137,30 @@ func (c nodeCollector) Collect(to chan<- prometheus.Metric) {
 				seen[e.Spec.Name] = true
 				out.addEvent(e)
 			}
+		}
+	}
+	out.addLimits(c.usage(status.Shards))
+}
+
+// usage returns how much of each limit is used, according to this node's replicas. It leaves out halted ones.
+func (c nodeCollector) usage(shards []node.ShardStatus) []holdfast.Usage {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	all, _ := c.Server.QuotaUsage(ctx)
+	_, _ = c.Node.ReadDirectory(ctx, true, func(m *directory.Machine) { all = append(all, m.Usage()...) })
+	for _, s := range shards {
+		_, _ = c.Node.Read(ctx, s.Shard, true, func(m *fsm.Machine) { all = append(all, m.Usage()...) })
+	}
+	return all
+}
+
+func (out scrape) addLimits(all []holdfast.Usage) {
+	seen := map[[2]string]bool{} // an event that is being moved can appear on two shards
+	for _, u := range all {
+		if labels := [2]string{u.Limit, strings.ToValidUTF8(u.Of, "?")}; !seen[labels] {
+			seen[labels] = true
+			out.add(limitUsed, float64(u.Used), labels[:]...)
+			out.add(limitMax, float64(u.Max), labels[:]...)
 		}
 	}
 }

@@ -253,8 +253,8 @@ func awaitUsers(ctx context.Context, c *client.Client) ([]holdfast.User, error) 
 type sharedMonitoring struct {
 	metrics *prometheus.Registry
 
-	mu            sync.Mutex
-	frontendReady func() error // nil until the frontend serves
+	mu       sync.Mutex
+	frontend adminserver.Config // zero until the frontend serves
 }
 
 // shareMonitoring makes the node log like the frontend, and open the port for both.
@@ -266,6 +266,13 @@ func (f *serveFlags) shareMonitoring() *sharedMonitoring {
 		shared.metrics = cfg.Metrics
 		nodeReady := cfg.Ready
 		cfg.Ready = func() error { return errors.Join(nodeReady(), shared.ready()) }
+		nodeHolds := cfg.CheckHolds
+		cfg.CheckHolds = func() error {
+			if frontendHolds := shared.ofFrontend().CheckHolds; frontendHolds != nil {
+				return frontendHolds()
+			}
+			return nodeHolds() // this machine runs only a node
+		}
 		return process.serve(cfg)
 	}
 	return shared
@@ -274,17 +281,21 @@ func (f *serveFlags) shareMonitoring() *sharedMonitoring {
 func (s *sharedMonitoring) add(cfg adminserver.Config) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.frontendReady = cfg.Ready
+	s.frontend = cfg
 	return s.metrics.Register(cfg.Metrics)
 }
 
-func (s *sharedMonitoring) ready() error {
+func (s *sharedMonitoring) ofFrontend() adminserver.Config {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.frontendReady == nil {
-		return errors.New("the frontend is starting")
+	return s.frontend
+}
+
+func (s *sharedMonitoring) ready() error {
+	if ready := s.ofFrontend().Ready; ready != nil {
+		return ready()
 	}
-	return s.frontendReady()
+	return errors.New("the frontend is starting")
 }
 
 // servingOutput is what serve prints when the shop is open.

@@ -254,7 +254,7 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
           startupProbe: # needs one answer from any member, so that a wrong certificate stops a rollout
-            httpGet: {path: /readyz, port: admin, scheme: HTTPS}
+            httpGet: {path: "/readyz?exclude=sales", port: admin, scheme: HTTPS}
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 150

@@ -214,7 +214,7 @@ func (c *Catalog) Lookup(id holdfast.EventID, name string) *Event {
 }
 
 // InMemory returns the events of an organization that are neither offloaded nor deleted, ordered by id, and the number
-// of the deleted ones.
+// of the deleted ones whose placeholders are still in memory.
 func (c *Catalog) InMemory(organization string) (events []*Event, deleted int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -222,7 +222,7 @@ func (c *Catalog) InMemory(organization string) (events []*Event, deleted int) {
 	if s == nil {
 		return nil, 0
 	}
-	return slices.Clone(s.inMemory), s.deleted
+	return slices.Clone(s.inMemory), s.deletedInMemory
 }
 
 // NewlyFinished returns up to limit events that are finished, and that the directory does not know to be.

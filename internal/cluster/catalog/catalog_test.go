@@ -22,11 +22,11 @@ func randomEvent(r *rand.Rand, id holdfast.EventID) *Event {
 	e.Show = fmt.Sprint("Show-", uint32(id%7))
 	e.Finished = r.IntN(2) == 0
 	if e.Finished && r.IntN(2) == 0 {
-		e.OffloadedAt = holdfast.WallTime(1)
+		e.OffloadedAt = holdfast.WallTime(1 + r.Int64N(20))
 	}
 	if r.IntN(5) > 0 {
-		e.StartsMs = (1 + r.Int64N(50)) * hourMs
-		e.EndsMs = e.StartsMs + (1+r.Int64N(10))*hourMs
+		e.StartsMs = (1 + r.Int64N(50)) * 10 * hourMs
+		e.EndsMs = e.StartsMs + hourMs<<r.IntN(10) // some are longer than longMs
 	}
 	return e
 }
@@ -47,12 +47,20 @@ func scan(events []*Event, f holdfast.EventFilter) (found []holdfast.EventSummar
 		case f.InMemory && !e.OffloadedAt.IsZero():
 		case f.Names != nil && e.ID != 4 && e.ID != 5:
 		case f.FromMs != 0 && max(startOf(e.EventSummary), e.EndsMs) <= f.FromMs:
+		case f.OffloadedFromMs > holdfast.WallMs(e.OffloadedAt):
+		case f.After != 0 && (e.ID == f.After || e.ID > f.After == f.NewestFirst):
 		default:
 			found = append(found, e.EventSummary)
 		}
 	}
 	if f.ByDate {
 		slices.SortStableFunc(found, func(a, b holdfast.EventSummary) int { return cmp.Compare(startOf(a), startOf(b)) })
+	}
+	if f.OffloadedFromMs != 0 {
+		slices.SortStableFunc(found, func(a, b holdfast.EventSummary) int { return a.OffloadedAt.Compare(b.OffloadedAt) })
+	}
+	if f.NewestFirst {
+		slices.Reverse(found)
 	}
 	return found
 }
@@ -82,7 +90,8 @@ func TestPagesAndChangesEqualAScan(t *testing.T) {
 		for _, f := range []holdfast.EventFilter{
 			{}, {InMemory: true}, {Organization: "acme"}, {Organization: "nobody"}, {Show: "show-3", ByDate: true},
 			{Names: []string{"event-5", holdfast.EventID(4).String(), "event-4", "none"}}, {ByDate: true},
-			{Organization: "other", ByDate: true, FromMs: 25*hourMs + 1},
+			{Organization: "other", ByDate: true, FromMs: 250*hourMs + 1}, {OffloadedFromMs: 10},
+			{NewestFirst: true}, {NewestFirst: true, After: 40, Organization: "acme"}, {After: 40},
 		} {
 			want := scan(c.events, f)
 			var got []holdfast.EventSummary
@@ -120,7 +129,8 @@ func TestPagesAndChangesEqualAScan(t *testing.T) {
 
 func TestBadFiltersAreRefused(t *testing.T) {
 	for _, f := range []holdfast.EventFilter{
-		{Cursor: "7"}, {Limit: -1}, {FromMs: 1}, {Names: make([]string, holdfast.FilterNamesMax+1)},
+		{Cursor: "7"}, {Limit: -1}, {FromMs: 1}, {ByDate: true, NewestFirst: true},
+		{Names: make([]string, holdfast.FilterNamesMax+1)},
 	} {
 		if _, err := New().Find(f); !errors.Is(err, holdfast.Invalid) {
 			t.Errorf("%+v: %v", f, err)

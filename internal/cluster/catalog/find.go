@@ -3,6 +3,7 @@ package catalog
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,66 +18,84 @@ func (c *Catalog) Find(f holdfast.EventFilter) (holdfast.EventPage, error) {
 	if err := f.Validate(); err != nil {
 		return holdfast.EventPage{}, err
 	}
-	after, err := parseCursor(f.Cursor)
-	if err != nil {
-		return holdfast.EventPage{}, err
+	after := position{id: f.After}
+	if f.Cursor != "" {
+		var err error
+		if after, err = parseCursor(f.Cursor); err != nil {
+			return holdfast.EventPage{}, err
+		}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	page := holdfast.EventPage{Version: c.version()}
+	by := orderOf(&f)
 	var last *Event
-	for _, e := range c.candidates(&f, after) {
-		if !matches(&f, e) {
-			continue
+	for _, list := range c.candidates(&f) {
+		for _, e := range by.behind(list, after, f.NewestFirst) {
+			if !matches(&f, e) {
+				continue
+			}
+			if len(page.Events) == cmp.Or(f.Limit, holdfast.EventsPerPageMax) {
+				page.Next = by(last).cursor()
+				return page, nil
+			}
+			page.Events = append(page.Events, e.EventSummary)
+			last = e
 		}
-		if len(page.Events) == cmp.Or(f.Limit, holdfast.EventsPerPageMax) {
-			page.Next = last.position().cursor()
-			break
-		}
-		page.Events = append(page.Events, e.EventSummary)
-		last = e
 	}
 	return page, nil
 }
 
-// candidates returns a short list that has all events of the filter that come after a position, in the filter's order.
-func (c *Catalog) candidates(f *holdfast.EventFilter, after position) []*Event {
+func orderOf(f *holdfast.EventFilter) order {
+	switch {
+	case f.ByDate:
+		return byDate
+	case f.OffloadedFromMs != 0:
+		return byOffload
+	}
+	return byID
+}
+
+// behind yields the events of a list that come after a position, or all if that is zero.
+func (by order) behind(list []*Event, p position, backward bool) iter.Seq2[int, *Event] {
+	switch {
+	case backward && p.id == 0:
+		return slices.Backward(list)
+	case backward:
+		return slices.Backward(list[:by.search(list, p)])
+	case p.id == 0:
+		return slices.All(list)
+	}
+	at, found := slices.BinarySearchFunc(list, p, by.compare)
+	if found {
+		at++
+	}
+	return slices.All(list[at:])
+}
+
+// candidates returns short lists that have all events of the filter. Joined, they are in the filter's order.
+func (c *Catalog) candidates(f *holdfast.EventFilter) [][]*Event {
 	s := &c.ofSite
 	if f.Organization != "" {
 		s = cmp.Or(c.ofOrganization[f.Organization], &scope{})
 	}
-	by := compareID
-	if f.ByDate {
-		by = comparePosition
-	}
-	sorted := func(events []*Event) []*Event {
-		slices.SortFunc(events, func(a, b *Event) int { return by(a, b.position()) })
-		return slices.Compact(events)
-	}
-	var list []*Event
+	by := orderOf(f)
 	switch {
 	case len(f.Names) > 0:
-		list = sorted(c.named(f.Names))
+		return [][]*Event{by.sorted(c.named(f.Names))}
 	case f.Show != "":
-		list = sorted(slices.Clone(c.byShow[showKey(f.Show)]))
+		return [][]*Event{by.sorted(slices.Clone(c.byShow[showKey(f.Show)]))}
+	case f.OffloadedFromMs != 0:
+		return [][]*Event{s.offloaded[by.search(s.offloaded, position{ms: f.OffloadedFromMs}):]}
 	case f.ByDate && f.FromMs != 0:
-		first, _ := slices.BinarySearchFunc(s.byDate, position{startsMs: f.FromMs - s.longestMs}, by)
-		list = s.byDate[first:]
+		recently := position{ms: f.FromMs - longMs}
+		return [][]*Event{s.long[:by.search(s.long, recently)], s.dated[by.search(s.dated, recently):]}
 	case f.ByDate:
-		list = s.byDate
+		return [][]*Event{s.dated}
 	case f.InMemory:
-		list = s.inMemory
-	default:
-		list = s.all
+		return [][]*Event{s.inMemory}
 	}
-	if f.Cursor == "" {
-		return list
-	}
-	at, found := slices.BinarySearchFunc(list, after, by)
-	if found {
-		at++
-	}
-	return list[at:]
+	return [][]*Event{s.all}
 }
 
 // named returns the events that have one of these names or ids.
@@ -101,24 +120,23 @@ func matches(f *holdfast.EventFilter, e *Event) bool {
 		return false
 	case f.InMemory && !e.OffloadedAt.IsZero():
 		return false
+	case f.OffloadedFromMs != 0 && byOffload(e).ms < f.OffloadedFromMs:
+		return false
 	}
-	return f.FromMs == 0 || e.position().startsMs >= f.FromMs || e.StartsMs != 0 && e.EndsMs > f.FromMs
+	return f.FromMs == 0 || byDate(e).ms >= f.FromMs || e.StartsMs != 0 && e.EndsMs > f.FromMs
 }
 
-func (p position) cursor() string { return fmt.Sprintf("%d_%d", p.startsMs, uint32(p.id)) }
+func (p position) cursor() string { return fmt.Sprintf("%d_%d", p.ms, uint32(p.id)) }
 
 func parseCursor(cursor string) (position, error) {
-	if cursor == "" {
-		return position{}, nil
-	}
 	first, second, _ := strings.Cut(cursor, "_")
-	startsMs, startErr := strconv.ParseInt(first, 10, 64)
+	ms, msErr := strconv.ParseInt(first, 10, 64)
 	id, idErr := strconv.ParseUint(second, 10, 32)
-	if startErr != nil || idErr != nil {
+	if msErr != nil || idErr != nil {
 		return position{}, &holdfast.Error{Kind: holdfast.Invalid, Field: "cursor",
 			Message: "this is not a cursor of the list of events: use the one that the page before has returned"}
 	}
-	return position{startsMs, holdfast.EventID(id)}, nil
+	return position{ms, holdfast.EventID(id)}, nil
 }
 
 func (c *Catalog) version() holdfast.EventListVersion {

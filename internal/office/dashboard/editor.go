@@ -358,7 +358,7 @@ func (d *Dashboard) newEvent(req *request) error {
 	return req.renderForm("new", &editor{Form: form}, form.Failed())
 }
 
-var errNameTaken = apierror.Invalid("name", "another event has this address; choose another one")
+var errNameTaken = apierror.Invalid("name", "another event or show has this address; choose another one")
 
 // create stores a new draft for the organization that the file names, or else the person's first one, and sets
 // req.Event. With addCheckout, the event is paid to the organization's first account.
@@ -372,7 +372,7 @@ func (d *Dashboard) create(req *request, file eventfile.File, addCheckout bool) 
 	caller := req.callerFor(spec.Organization)
 	// CreateEvent would also accept an event that exists and equals the file.
 	taken, err := pagedata.NameTaken.Call(ctx, caller,
-		pagedata.NameRequest{Name: spec.Name, NamesShow: spec.Details.Show == ""})
+		pagedata.NameRequest{Name: spec.Name, Show: spec.Details.Show})
 	if taken || err != nil {
 		return cmp.Or[error](err, errNameTaken)
 	}

@@ -171,7 +171,7 @@ func (d *Dashboard) translationsPage(req *request) (err error) {
 			page.Language = locale.English
 		}
 	}
-	if page.Events, err = req.ownEvents(); err != nil {
+	if page.Events, err = req.newestEvents(page.Event); err != nil {
 		return err
 	}
 	list, err := organizer.ListTranslations.Call(req.Context(), req.caller(),

@@ -129,17 +129,16 @@ func (req *request) switchOnWebhooks(event string) error {
 		})
 }
 
-// ownEvents returns the events of req.User's organization, newest first.
-func (req *request) ownEvents() (own []organizer.EventSummary, err error) {
-	for list := (organizer.EventList{Paging: organizer.Paging{HasMore: true}}); list.HasMore; {
-		if list, err = organizer.ListEvents.Call(req.Context(), req.caller(),
-			organizer.ListRequest{Cursor: list.NextCursor, Limit: listLimit}); err != nil {
-			return nil, err
-		}
-		own = append(own, list.Items...)
+// newestEvents returns a page of the newest events of req.User's organization. It adds the named one if that is older.
+func (req *request) newestEvents(name string) ([]organizer.EventSummary, error) {
+	newest, err := organizer.ListEvents.Call(req.Context(), req.caller(),
+		organizer.EventsRequest{NewestFirst: true, Limit: listLimit})
+	isNamed := func(e organizer.EventSummary) bool { return e.Name == name }
+	if err != nil || name == "" || slices.ContainsFunc(newest.Items, isNamed) {
+		return newest.Items, err
 	}
-	slices.Reverse(own)
-	return own, nil
+	named, err := organizer.ListEvents.Call(req.Context(), req.caller(), organizer.EventsRequest{Name: name})
+	return append(newest.Items, named.Items...), err
 }
 
 // silentEvents returns those of the newest events that can still have orders, and do not send them to webhooks.

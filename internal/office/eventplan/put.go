@@ -46,7 +46,8 @@ type Applied struct {
 }
 
 // Preview reports what Put would change, without changing anything. A later Put may have a different
-// result if the event changes in between: see IfVersion.
+// result if the event changes in between: see IfVersion. Like Put, it fails with holdfast.NameTaken if another show
+// has reserved the name of a new event, or that of its show.
 func Preview(ctx context.Context, c *client.Client, spec eventspec.Spec) (view.Plan, error) {
 	if err := spec.ValidateNew(); err != nil {
 		return view.Plan{}, err
@@ -58,11 +59,22 @@ func Preview(ctx context.Context, c *client.Client, spec eventspec.Spec) (view.P
 	}
 	if errors.Is(err, holdfast.NotFound) {
 		conn.Of(c).EvictEvent(event)
-		return view.Plan{Next: spec.AsNew()}, nil
+		return view.Plan{Next: spec.AsNew()}, checkName(ctx, c, &spec)
 	} else if err != nil {
 		return view.Plan{}, conn.WithOp("plan event", err)
 	}
 	return plan, nil
+}
+
+// checkName returns the refusal that the directory would give a new event, so that a file with several dates fails
+// before the first is created.
+func checkName(ctx context.Context, c *client.Client, spec *eventspec.Spec) error {
+	request := query.NameRequest{Name: spec.Name, Show: spec.ShowName(), Organization: spec.Organization}
+	conflict, err := conn.AskDirectory(ctx, c, query.CheckName, request)
+	if err != nil || conflict.Field == "" {
+		return err
+	}
+	return &holdfast.Refusal{Op: "plan event", Outcome: holdfast.NameTaken, Field: conflict.Field, Reason: conflict.Reason}
 }
 
 // Put creates the event named in spec, or updates it to match spec. Applying the same spec twice changes

@@ -280,7 +280,7 @@ func (c *Call) planNewDates(specs []eventspec.Spec, picture []byte) (p filePlan,
 			return p, err
 		}
 		step := eventplan.Step{Plan: plan, File: eventfile.File{Spec: spec, Picture: picture}}
-		if err := c.checkNameIsOurs(&step); err != nil {
+		if err := c.checkIsOurs(&step); err != nil {
 			return p, err
 		}
 		p.steps = append(p.steps, step)

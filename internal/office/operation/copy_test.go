@@ -72,9 +72,9 @@ func TestACopyOfAnOffloadedEventHasItsHallAndNothingOfItsSale(t *testing.T) {
 	s.equal("the same picture", bytes.Equal(copied.Bytes(), picture.Bytes()), "true")
 
 	s.must(s.send(s.frontend("rival"), stepOf(organizer.CreateEvent, fileOf("theirs"))))
-	for _, name := range []string{"gala", "theirs"} {
+	for name, refusal := range map[string]error{"gala": holdfast.EventConflict, "theirs": holdfast.NameTaken} {
 		request.Name = name
-		s.refuses(s.owner, stepOf(organizer.CopyShow, request), holdfast.EventConflict, "choose another name")
+		s.refuses(s.owner, stepOf(organizer.CopyShow, request), refusal, "choose another name")
 	}
 	request.Starts = []string{"2001-01-01 20:00"}
 	s.refuses(s.owner, stepOf(organizer.CopyShow, request), holdfast.Invalid, "in the past")

@@ -4,13 +4,11 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"io"
 	"net/http"
 	"slices"
 	"testing/fstest"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -198,7 +196,7 @@ func (c *Call) planFile(file eventfile.File) (p filePlan, err error) {
 	}
 	p.steps, p.version, err = eventplan.Steps(c, c.Client, p.file)
 	for i := 0; err == nil && i < len(p.steps); i++ {
-		err = c.checkNameIsOurs(&p.steps[i])
+		err = c.checkIsOurs(&p.steps[i])
 	}
 	return p, err
 }
@@ -213,20 +211,13 @@ func FolderBytes(folder fstest.MapFS) int64 {
 	return picture + plan
 }
 
-// checkNameIsOurs refuses a step whose name belongs to another organization. To the caller's own client, such a name
-// looks free.
-func (c *Call) checkNameIsOurs(step *eventplan.Step) (err error) {
-	e := step.Current
-	if step.IsNew() {
-		if e, err = c.DataClient.Event(c, client.Named(step.Next.Name)); errors.Is(err, holdfast.NotFound) {
-			return nil
-		}
+// checkIsOurs refuses a step that changes the event of another organization than the one that an operator has named.
+func (c *Call) checkIsOurs(step *eventplan.Step) error {
+	if step.IsNew() || c.isAbout(step.Current.Spec.Organization) {
+		return nil
 	}
-	if err == nil && !c.isAbout(e.Spec.Organization) {
-		return &holdfast.Refusal{Op: "event", Outcome: holdfast.EventConflict, Field: "name",
-			Reason: "another organization's event is called " + step.Next.Name + ": choose another name"}
-	}
-	return err
+	return &holdfast.Refusal{Op: "event", Outcome: holdfast.NameTaken, Field: "name",
+		Reason: "another organization's event is called " + step.Next.Name + ": choose another name"}
 }
 
 var errNameTaken = &holdfast.Refusal{Op: "event", Outcome: holdfast.EventConflict,

@@ -1,8 +1,10 @@
 package operation
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -147,12 +149,23 @@ func (c *Call) seatsListed(names []string) ([]holdfast.SeatIndex, error) {
 	return slices.Compact(seats), nil
 }
 
-func listEvents(c *Call, in *organizer.ListRequest) (organizer.EventList, error) {
-	all, err := c.events()
-	events, paging, err := pageOf(listOf(all, err), in.Cursor, in.Limit, numberCursor,
-		func(e holdfast.EventSummary) string { return fmt.Sprintf("%010d", uint32(e.ID)) })
-	list := organizer.EventList{Items: []organizer.EventSummary{}, Paging: paging}
-	for _, e := range events {
+func listEvents(c *Call, in *organizer.EventsRequest) (organizer.EventList, error) {
+	limit, err := pageLimit(in.Limit)
+	if err != nil {
+		return organizer.EventList{}, err
+	}
+	after, err := strconv.ParseUint(cmp.Or(in.Cursor, "0"), 10, 32)
+	if err != nil {
+		return organizer.EventList{}, errCursor
+	}
+	filter := holdfast.EventFilter{After: holdfast.EventID(after), Limit: limit, Show: in.Show, NewestFirst: in.NewestFirst}
+	if in.Name != "" {
+		filter.Names = []string{in.Name}
+	}
+	page, err := c.eventPage(filter)
+	list := organizer.EventList{Items: []organizer.EventSummary{}, Paging: organizer.Paging{HasMore: page.Next != ""}}
+	for _, e := range page.Events {
+		list.NextCursor = fmt.Sprintf("%010d", uint32(e.ID))
 		list.Items = append(list.Items, organizer.EventSummary{
 			Event:        e.ID.String(),
 			Name:         e.Name,

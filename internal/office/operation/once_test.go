@@ -107,7 +107,7 @@ func (s *shop) state() string {
 	add(organizer.ListCodes.Call(ctx, s.owner, organizer.EventListRequest{
 		EventRef: organizer.EventRef{Event: "gala"},
 	}))
-	add(organizer.ListEvents.Call(ctx, s.owner, organizer.ListRequest{}))
+	add(organizer.ListEvents.Call(ctx, s.owner, organizer.EventsRequest{}))
 	add(organizer.ListUsers.Call(ctx, s.owner, organizer.ListRequest{}))
 	add(organizer.ListAPIKeys.Call(ctx, s.owner, organizer.ListRequest{}))
 	add(organizer.ListWebhooks.Call(ctx, s.owner, organizer.None{}))

@@ -49,35 +49,41 @@ func readShows(c *Call, in *pagedata.ShowsRequest) (shows []pagedata.Show, _ err
 	if err != nil {
 		return nil, err
 	}
-	all, err := c.events()
-	if err != nil {
-		return nil, err
-	}
 	var options []client.ReadOption
 	if in.AllowStale {
 		options = append(options, client.AllowStale())
 	}
 	seen := map[string]bool{}
-	for _, listed := range slices.Backward(all) {
-		isNewest := !seen[listed.Show]
-		seen[listed.Show] = true
-		if !isNewest || in.Before != 0 && listed.ID >= in.Before {
-			continue
-		}
-		if len(shows) == limit {
-			break
-		}
-		e, err := c.DataClient.Event(c, listed.EventRef, options...)
-		if errors.Is(err, holdfast.NotFound) { // a draft was deleted meanwhile
-			continue
-		} else if err != nil {
-			return nil, err
-		}
-		dates, err := c.DataClient.Dates(c, &e, options...)
+	filter := holdfast.EventFilter{NewestFirst: true, After: in.Before, Limit: limit}
+	for more := true; more; more = filter.Cursor != "" {
+		page, err := c.eventPage(filter)
 		if err != nil {
 			return nil, err
 		}
-		shows = append(shows, pagedata.Show{Newest: listed.ID, Dates: dates})
+		filter.Cursor = page.Next
+		for _, listed := range page.Events {
+			if seen[listed.Show] {
+				continue
+			}
+			e, err := c.DataClient.Event(c, listed.EventRef, options...)
+			if errors.Is(err, holdfast.NotFound) { // a draft was deleted meanwhile
+				continue
+			} else if err != nil {
+				return nil, err
+			}
+			seen[listed.Show] = true
+			if in.Before != 0 && len(e.Dates) > 0 && slices.Max(e.Dates) >= in.Before {
+				continue // an earlier page has this show
+			}
+			dates, err := c.DataClient.Dates(c, &e, options...)
+			if err != nil {
+				return nil, err
+			}
+			shows = append(shows, pagedata.Show{Newest: listed.ID, Dates: dates})
+			if len(shows) == limit {
+				return shows, nil
+			}
+		}
 	}
 	return shows, nil
 }
@@ -103,9 +109,7 @@ func isNameTaken(c *Call, in *pagedata.NameRequest) (bool, error) {
 	if !errors.Is(err, holdfast.NotFound) {
 		return err == nil, err
 	}
-	if !in.NamesShow {
-		return false, nil
-	}
-	all, err := c.events()
-	return slices.ContainsFunc(all, func(e holdfast.EventSummary) bool { return e.Show == in.Name }), err
+	conflict, err := conn.AskDirectory(c, c.Client, query.CheckName,
+		query.NameRequest{Name: in.Name, Show: in.Show, Organization: c.User.Organization})
+	return conflict.Field == "name", err
 }

@@ -67,10 +67,10 @@ func (c *Call) eventNamed(name string) (view.Event, error) {
 	return e, err
 }
 
-// events lists the events of the call's organization, ordered by id.
-func (c *Call) events() ([]holdfast.EventSummary, error) {
-	all, err := c.Client.Events(c)
-	return slices.DeleteFunc(all, func(e holdfast.EventSummary) bool { return c.operatorHides(e.Organization) }), err
+// eventPage reads one page of the events of the call's organization.
+func (c *Call) eventPage(filter holdfast.EventFilter) (holdfast.EventPage, error) {
+	filter.Organization = c.User.Organization
+	return c.Client.EventPage(c, filter)
 }
 
 // auditRecords lists the audit log of the call's event, or else that of its organization.

@@ -47,7 +47,7 @@ func TestListsHaveOneOrganization(t *testing.T) {
 			tickets += total.Tickets
 		}
 		for what, n := range map[string]int{
-			"events":       len(do(s, organizer.ListEvents, organizer.ListRequest{}).Items),
+			"events":       len(do(s, organizer.ListEvents, organizer.EventsRequest{}).Items),
 			"shows":        len(do(s, pagedata.Shows, pagedata.ShowsRequest{})),
 			"users":        len(do(s, organizer.ListUsers, organizer.ListRequest{}).Items),
 			"orders":       len(do(s, organizer.FindOrders, organizer.FindRequest{Query: "meier"}).Items),
@@ -67,4 +67,46 @@ func TestListsHaveOneOrganization(t *testing.T) {
 			t.Errorf("%s of acme lists the texts of another organization's event: %v", name, err)
 		}
 	}
+}
+
+func dateFile(show, name string) organizer.EventFile {
+	return fileOf(name, "name: gala", "name: "+name+"\nshow: "+show)
+}
+
+func TestTheNameOfAnotherOrganizationsShowIsTaken(t *testing.T) {
+	s := newShop(t)
+	do(s, organizer.CreateEvent, dateFile("hamlet", "premiere"))
+	s.owner = s.frontend("rival")
+	for _, file := range []organizer.EventFile{fileOf("hamlet"), fileOf("premiere"), dateFile("Hamlet", "ours")} {
+		_, err := organizer.CreateEvent.Call(t.Context(), s.owner, file)
+		if !errors.Is(err, holdfast.NameTaken) || !strings.Contains(err.Error(), "choose another name") {
+			t.Errorf("%v", err)
+		}
+	}
+	s.equal("the editor's check", do(s, pagedata.NameTaken, pagedata.NameRequest{Name: "hamlet"}), "true")
+	s.equal("that of a free name", do(s, pagedata.NameTaken, pagedata.NameRequest{Name: "othello"}), "false")
+	s.equal("the rival's events", len(do(s, organizer.ListEvents, organizer.EventsRequest{}).Items), "0")
+}
+
+func TestListsOfEventsHavePages(t *testing.T) {
+	s := newShop(t)
+	for _, name := range []string{"a1", "b1", "a2", "c1", "b2"} {
+		do(s, organizer.CreateEvent, dateFile(name[:1], name))
+	}
+	pages := func(in organizer.EventsRequest) (names []string) {
+		in.Limit = 2
+		for more := true; more; {
+			list := do(s, organizer.ListEvents, in)
+			for _, e := range list.Items {
+				names = append(names, e.Name)
+			}
+			in.Cursor = list.NextCursor
+			more = list.HasMore
+		}
+		return names
+	}
+	s.equal("all", pages(organizer.EventsRequest{}), "[a1 b1 a2 c1 b2]")
+	s.equal("newest first", pages(organizer.EventsRequest{NewestFirst: true}), "[b2 c1 a2 b1 a1]")
+	s.equal("one show", pages(organizer.EventsRequest{Show: "b"}), "[b1 b2]")
+	s.equal("one name", pages(organizer.EventsRequest{Name: "c1"}), "[c1]")
 }

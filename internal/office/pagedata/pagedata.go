@@ -67,10 +67,10 @@ type VersionedFile struct {
 	Version uint32
 }
 
-// NameRequest has the name of a new event. No event of any organization may have it.
+// NameRequest has the name of a new event.
 type NameRequest struct {
-	Name      string
-	NamesShow bool // it also names a new show, so no show of the caller's organization may have it
+	Name string
+	Show string // of which it is a date; empty if it begins a show of its own name
 }
 
 var table []*organizer.Row

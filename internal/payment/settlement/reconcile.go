@@ -397,9 +397,22 @@ func (w *Worker) reconcilePeriodically(ctx context.Context) {
 	}
 }
 
-// reconcileOffloadedEvery is how often ReconcileAll includes offloaded events. Their payments change only through a late
-// dispute or a returned refund, which a webhook normally reports.
-const reconcileOffloadedEvery = 24 * time.Hour
+// The payments of an offloaded event change only through a late dispute or a returned refund, which a webhook normally
+// reports. Card networks allow a dispute for about 120 days.
+const reconcileOffloadedFor = 180 * 24 * time.Hour
+
+// eventsToReconcile returns the events in memory. In the first run after midnight UTC it adds those that were offloaded
+// within reconcileOffloadedFor. A start does not count as a new day, so restarts load no offloaded event.
+func (w *Worker) eventsToReconcile(ctx context.Context, today int64) ([]holdfast.EventSummary, error) {
+	events, err := w.cfg.Client.FindEvents(ctx, holdfast.EventFilter{InMemory: true})
+	w.reconciledDay.CompareAndSwap(0, today)
+	if err != nil || w.reconciledDay.Load() == today {
+		return events, err
+	}
+	fromMs := time.Now().Add(-reconcileOffloadedFor).UnixMilli()
+	offloaded, err := w.cfg.Client.FindEvents(ctx, holdfast.EventFilter{OffloadedFromMs: fromMs})
+	return append(events, offloaded...), err
+}
 
 // ReconcileAll compares the provider's and the cluster's payment records for all events that use this worker's provider
 // account. It returns the number of differences that it could not repair.
@@ -408,17 +421,14 @@ func (w *Worker) ReconcileAll(ctx context.Context) (differences int, err error) 
 	if err != nil {
 		return 0, err
 	}
-	events, err := w.cfg.Client.Events(ctx)
+	today := time.Now().Unix() / 86_400
+	events, err := w.eventsToReconcile(ctx, today)
 	if err != nil {
 		return 0, err
 	}
 	var listed *providerPayments
 	oldest := time.Now()
-	withOffloaded := time.Since(time.Unix(w.offloadedReconciledAtUnix.Load(), 0)) >= reconcileOffloadedEvery
 	for _, e := range events {
-		if !e.OffloadedAt.IsZero() && !withOffloaded {
-			continue
-		}
 		event, err := w.cfg.Client.Event(ctx, e.EventRef, client.AllowStale())
 		if err != nil {
 			return differences, err
@@ -451,9 +461,7 @@ func (w *Worker) ReconcileAll(ctx context.Context) (differences int, err error) 
 			}
 		}
 	}
-	if withOffloaded {
-		w.offloadedReconciledAtUnix.Store(time.Now().Unix())
-	}
+	w.reconciledDay.Store(today)
 	w.stats.OldestWaitSeconds.Store(int64(time.Since(oldest) / time.Second))
 	return differences, nil
 }

@@ -83,8 +83,8 @@ type Worker struct {
 	services []externalService    // the payment provider, if there is one, and one for each handler
 	stats    Stats
 
-	configErrorLoggedAtUnix   atomic.Int64 // when logConfigurationError last logged
-	offloadedReconciledAtUnix atomic.Int64 // when ReconcileAll last included offloaded events
+	configErrorLoggedAtUnix atomic.Int64 // when logConfigurationError last logged
+	reconciledDay           atomic.Int64 // of the last complete ReconcileAll, in days since 1970
 
 	accountLock chan struct{}          // lets one goroutine at a time look up the account
 	accountID   atomic.Pointer[string] // id of the provider account; nil until it has been looked up

@@ -24,6 +24,7 @@ const (
 var (
 	Events       = define[holdfast.EventFilter, holdfast.EventPage]("events", anyone, OfDirectory)
 	EventChanges = define[holdfast.EventListVersion, holdfast.EventChanges]("event_changes", programs, OfDirectory)
+	CheckName    = define[NameRequest, NameConflict]("check_name", trusted|role.Owner, OfDirectory|NeverStale)
 
 	Event   = define[None, view.Event]("event", programs|office, 0) // it has the prices
 	Plan    = define[PlanRequest, view.Plan]("plan", role.Operator|role.Owner, Long)
@@ -47,6 +48,9 @@ var (
 	Invited  = define[InvitedRequest, bool]("invited", programs, 0)
 	Codes    = define[None, []holdfast.Code]("codes", trusted|role.Owner|role.Auditor, FromView|Paged)
 )
+
+// HoldObstacle asks a shard's leader why it would refuse every hold now. The answer is empty if it would not.
+var HoldObstacle = define[None, string]("hold_obstacle", programs, OfShard|NeverStale)
 
 // WishChoices finds the nearest things that a buyer could hold in place of a refused wish.
 var WishChoices = define[WishChoicesRequest, []holdfast.WishChoice]("wish_choices",

@@ -232,3 +232,15 @@ type AuditPage struct {
 	Records     []*auditlog.Record
 	LogPosition holdfast.LogPosition `cbor:"-"`
 }
+
+// NameRequest asks whether a date of a show may have a name.
+type NameRequest struct {
+	Name         string
+	Show         string `cbor:",omitzero"` // empty for a show that does not exist yet
+	Organization string `cbor:",omitzero"` // ignored for a user, who means their own
+}
+
+// NameConflict says which field has a name that is reserved, and for what. It is zero if there is no such field.
+type NameConflict struct {
+	Field, Reason string `cbor:",omitzero"`
+}

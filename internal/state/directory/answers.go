@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
@@ -20,6 +21,11 @@ var answers = query.Table(
 
 	query.Answer(query.ShardCount, func(m *Machine, _ *query.Call, _ query.None) (uint32, error) {
 		return uint32(m.shardCount), nil
+	}),
+
+	query.Answer(query.CheckName, func(m *Machine, c *query.Call, q query.NameRequest) (query.NameConflict, error) {
+		show := eventspec.ShowKey{Organization: cmp.Or(c.User.Organization, q.Organization), Name: q.Show}
+		return m.nameConflict(q.Name, show), nil
 	}),
 
 	query.Answer(query.TicketSalt, func(m *Machine, _ *query.Call, _ query.None) ([32]byte, error) {

@@ -19,7 +19,7 @@ func (v Violation) String() string { return v.Rule + ": " + v.Detail }
 // The rules that Check verifies.
 const (
 	ruleNumbers       = "numbers"       // event numbers count from 1 without gaps
-	ruleNames         = "names"         // names are unique, and each resolves to its event
+	ruleNames         = "names"         // each name belongs to one show, and resolves to its event
 	ruleOwners        = "owners"        // each event belongs to an existing shard
 	ruleDescriptions  = "descriptions"  // each event's spec is valid
 	ruleCounters      = "counters"      // the stored counters match the list of events
@@ -94,6 +94,7 @@ func (m *Machine) Check() []Violation {
 	if len(m.assignments) > holdfast.EventsMax || specBytes > AllSpecsBytesMax {
 		broken(ruleLimits, "%d events with %d bytes exceed the limits", len(m.assignments), specBytes)
 	}
+	m.checkNames(broken)
 	m.checkShards(broken)
 	m.checkCluster(broken)
 	m.checkKeys(broken)

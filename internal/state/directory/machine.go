@@ -3,7 +3,6 @@ package directory
 import (
 	"bytes"
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -75,10 +74,10 @@ type Machine struct {
 
 	// The next five fields are derived from the list of events and their shards (assignments).
 	byName                map[string]holdfast.EventID
-	dates                 map[eventspec.ShowKey][]holdfast.EventID // of each show, without deleted ones
-	eventsPerShard        []int                                    // unfinished events of each shard; shard 1 is at index 0
-	specBytes             int                                      // sum of FirstSpecBytes
-	eventsPerOrganization map[string]int                           // without deleted ones; an organization that has only those counts 0
+	dates                 map[string][]holdfast.EventID // of each show, by nameKey; without deleted ones
+	eventsPerShard        []int                         // unfinished events of each shard; shard 1 is at index 0
+	specBytes             int                           // sum of FirstSpecBytes
+	eventsPerOrganization map[string]int                // without deleted ones; an organization that has only those counts 0
 
 	changes *changelog.Log // see Changes
 
@@ -93,7 +92,7 @@ func New(cfg Config) *Machine {
 	return &Machine{
 		shardCount:     cfg.Shards,
 		byName:         map[string]holdfast.EventID{},
-		dates:          map[eventspec.ShowKey][]holdfast.EventID{},
+		dates:          map[string][]holdfast.EventID{},
 		eventsPerShard: make([]int, cfg.Shards),
 
 		eventsPerOrganization: map[string]int{},
@@ -214,7 +213,7 @@ func (m *Machine) execute(cmd []byte, author string) command.Result {
 func (m *Machine) assign(spec eventspec.Spec) command.Result {
 	encoded := spec.Append(m.specBuffers[0][:0])
 	m.specBuffers[0] = encoded
-	if a, ok := m.Assignment(spec.Name); ok {
+	if a, ok := m.Assignment(spec.Name); ok && a.Organization == spec.Organization {
 		r := command.Result{Outcome: holdfast.EventConflict, Event: a.Event, Shard: a.Shard}
 		if a.FirstSpec == nil {
 			return r
@@ -225,8 +224,11 @@ func (m *Machine) assign(spec eventspec.Spec) command.Result {
 		}
 		return r
 	}
+	if conflict := m.nameConflict(spec.Name, spec.ShowKey()); conflict.Field != "" {
+		return command.Result{Outcome: holdfast.NameTaken, Field: conflict.Field, Reason: conflict.Reason}
+	}
 	a := newAssignment(holdfast.EventID(len(m.assignments)+1), m.leastLoadedShard(), &spec, len(encoded))
-	if dates := m.dates[a.showKey()]; len(dates) > 0 {
+	if dates := m.dates[nameKey(a.Show)]; len(dates) > 0 {
 		a.Shard = m.assignments[dates[0]-1].Shard
 	}
 	if reason := m.reachedLimit(&a); reason != "" {
@@ -236,30 +238,6 @@ func (m *Machine) assign(spec eventspec.Spec) command.Result {
 	return command.Result{Outcome: holdfast.OK, Event: a.Event, Shard: a.Shard}
 }
 
-// reachedLimit says which limit leaves no room for a new event, and what to do. It returns "" if there is room.
-func (m *Machine) reachedLimit(a *Assignment) string {
-	dates := len(m.dates[a.showKey()])
-	shardIsFull := m.eventsPerShard[a.Shard-1] >= holdfast.EventsPerShardMax
-	switch {
-	case dates >= eventspec.DatesMax:
-		return fmt.Sprintf("a show has at most %d dates, past ones included: give further dates another show name",
-			eventspec.DatesMax)
-	case shardIsFull && dates > 0:
-		return fmt.Sprintf("the dates of this show are on shard %s, which has its %d unfinished events: give the date "+
-			"another show name, or ask an operator to move other events away with: holdfast event move",
-			a.Shard, holdfast.EventsPerShardMax)
-	case shardIsFull:
-		return fmt.Sprintf("every shard has its %d unfinished events: close the sales that have ended, "+
-			"or ask an operator to add a shard with: holdfast cluster shards add", holdfast.EventsPerShardMax)
-	case m.specBytes+a.FirstSpecBytes > AllSpecsBytesMax:
-		return fmt.Sprintf("the descriptions of the cluster's unfinished events have their %d MiB: "+
-			"delete drafts, close the sales that have ended, or wait until events are over", AllSpecsBytesMax>>20)
-	case len(m.assignments) == holdfast.EventsMax:
-		return "the cluster has used all its event ids: new events need a new cluster"
-	}
-	return ""
-}
-
 // freeName makes the name of a deleted event available for a new event. The command may be a late retry, so it is
 // refused if a newer event has taken the name.
 func (m *Machine) freeName(deleted eventspec.Spec, id holdfast.EventID) command.Result {
@@ -267,10 +245,8 @@ func (m *Machine) freeName(deleted eventspec.Spec, id holdfast.EventID) command.
 	if !ok || id != a.Event || a.Organization != deleted.Organization {
 		return command.Result{Outcome: holdfast.EventUnknown}
 	}
-	show := a.showKey()
-	m.dates[show] = slices.DeleteFunc(m.dates[show], func(date holdfast.EventID) bool { return date == id })
+	m.releaseNames(&a)
 	m.eventsPerOrganization[a.Organization]--
-	delete(m.byName, deleted.Name)
 	m.finishEvents([]holdfast.EventID{id})
 	m.assignments[id-1].Deleted = true
 	m.changes.Add(id)
@@ -328,8 +304,7 @@ func (m *Machine) add(a Assignment) {
 	live := 0
 	if !a.Deleted {
 		live = 1
-		m.byName[a.Name] = a.Event
-		m.dates[a.showKey()] = append(m.dates[a.showKey()], a.Event)
+		m.reserveNames(&a)
 	}
 	m.eventsPerOrganization[a.Organization] += live
 	if a.FirstSpec != nil {

@@ -168,9 +168,9 @@ func (s *site) describeEvent(owner, rival *organizer.Client) {
 	refused(s, owner, organizer.CreateEvent, renamed, holdfast.EventConflict, "")
 	refused(s, rival, organizer.CreateEvent, organizer.EventFile{File: gala + "organization: acme"}, holdfast.Invalid,
 		"organization")
-	refused(s, rival, organizer.PlanEvent, renamed, holdfast.EventConflict, "name")
-	refused(s, rival, organizer.CreateEvent, renamed, holdfast.EventConflict, "name")
-	s.equal("the rival's events", len(do(s, rival, organizer.ListEvents, organizer.ListRequest{}).Items), 0)
+	refused(s, rival, organizer.PlanEvent, renamed, holdfast.NameTaken, "name")
+	refused(s, rival, organizer.CreateEvent, renamed, holdfast.NameTaken, "name")
+	s.equal("the rival's events", len(do(s, rival, organizer.ListEvents, organizer.EventsRequest{}).Items), 0)
 
 	update := organizer.EventUpdate{EventAction: organizer.EventAction{Event: "gala"}, EventFile: renamed}
 	refused(s, owner, organizer.UpdateEvent, update, holdfast.Invalid, "version")

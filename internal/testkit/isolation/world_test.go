@@ -186,7 +186,7 @@ func (w *world) imaginary(organization string) *tenant {
 		Tiers:        []eventspec.Tier{{Name: "seat", PriceMinor: 20_00}},
 		Sections:     []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 20}},
 		Details: eventspec.Details{
-			Show:    "hamlet",
+			Show:    name + "-show",
 			Picture: eventspec.Picture{Hash: sha256.Sum256([]byte(name)), Width: 1, Height: 1},
 		},
 		Queue:     eventspec.QueueRules{Enabled: true, Identity: eventspec.ByLink},

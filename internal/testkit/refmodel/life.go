@@ -224,6 +224,7 @@ func (m *model) deleteEvent(e *modelEvent, _ *command.DeleteEvent) holdfast.Outc
 	e.sale = holdfast.SaleClosed
 	e.units = nil
 	e.rows = nil
+	e.firstDate = 0
 	e.watchersReload = true
 	e.setSpec(next)
 	m.specChanged(e)

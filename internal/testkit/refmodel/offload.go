@@ -24,7 +24,7 @@ func (m *model) offloadEvent(e *modelEvent, c *command.OffloadEvent) holdfast.Ou
 	switch {
 	case m.cold[c.Event] != nil:
 		return holdfast.OK
-	case e == nil, e.isDeleted():
+	case e == nil:
 		return holdfast.EventUnknown
 	}
 	switch {
@@ -44,7 +44,7 @@ func (m *model) offloadEvent(e *modelEvent, c *command.OffloadEvent) holdfast.Ou
 // isFinished reports whether an event sells nothing more.
 func (e *modelEvent) isFinished() bool {
 	hasEnd := e.isVisible() && e.spec.EndMs() != 0
-	return e.sale == holdfast.SaleClosed && !e.isDeleted() && (!hasEnd || e.over || e.isCancelled())
+	return e.sale == holdfast.SaleClosed && (!hasEnd || e.over || e.isCancelled())
 }
 
 // goesOn reports whether an event is not finished, or has pending work.

@@ -3,8 +3,8 @@
 //
 // Start with Cache, which holds the events that visitors have requested recently. Each Event has the settings, seat
 // states and queue state of one event. It stays up to date through one stream of changes from the cluster, called a
-// watch. A handler takes a View, a snapshot of an Event, to build its response. EventList caches the names of all
-// events.
+// watch. A handler takes a View, a snapshot of an Event, to build its response. EventList has the names and dates of
+// the events that are not offloaded.
 package eventcache
 
 import (

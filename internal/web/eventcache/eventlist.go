@@ -3,153 +3,104 @@ package eventcache
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
-// EventList caches the list of the cluster's events, which it reads from the directory (shard 0). A lookup of an
-// unknown name reloads the list, because the event may be new. Concurrent lookups share that reload.
+// EventList keeps a copy of the list of the events that are not offloaded. It reads that list once, and then asks only
+// for its changes. lookup.go finds the other events by their names. It is safe for concurrent use.
 type EventList struct {
-	readCluster func(context.Context, ...client.ReadOption) ([]holdfast.EventSummary, error) // Client.Events
+	cluster eventLister
+	ctx     context.Context // cancelled when the server closes
+	now     func() time.Time
 
-	ctx context.Context // cancelled when the server closes
-	now func() time.Time
+	readLock   chan struct{} // held while the copy is updated; take it before mu
+	lookupLock chan struct{} // held while names are looked up; take it before mu
+	missedAt   time.Time     // when a lookup last had an unknown name; guarded by lookupLock
 
-	readLock    chan struct{} // held during a read from the cluster; take it before mu
-	readEndedAt time.Time     // when the last read finished; guarded by readLock
+	mu             sync.RWMutex // guards the fields below
+	listing        *Listing     // nil until a read succeeds
+	version        holdfast.EventListVersion
+	loadedAt       time.Time // when a read last succeeded
+	expiresAt      time.Time // until then, requests get listing or failure without a read
+	failure        error     // of the last read, if it failed at all nodes
+	leaderFailedAt time.Time
+	leaderFailure  error   // nil if the directory's leader answered the last read
+	nextLookup     *lookup // nil if no name waits
+}
 
-	mu             sync.RWMutex            // guards the fields below
-	list           []holdfast.EventSummary // ordered by id
-	loadedAt       time.Time               // when list was read
-	failedAt       time.Time               // when a read last failed at all nodes
-	failure        error                   // the error at failedAt; nil after a later successful read
-	readsStarted   uint64                  // counts the reads from the cluster, which gives each a sequence number
-	lastLeaderRead uint64                  // sequence number of the last read answered by the leader
-	leaderFailedAt time.Time               // when the leader last failed to answer
-	leaderFailure  error                   // the error at leaderFailedAt; nil if the leader answered the last read
+// eventLister is the part of client.Client that an EventList uses.
+type eventLister interface {
+	EventPage(context.Context, holdfast.EventFilter, ...client.ReadOption) (holdfast.EventPage, error)
+	EventChanges(context.Context, holdfast.EventListVersion, ...client.ReadOption) (holdfast.EventChanges, error)
+}
+
+// A Listing has the events that are not offloaded. It never changes, and EventList.List returns the same one until an
+// event does.
+type Listing struct {
+	Events []holdfast.EventSummary // ordered by id
+	byName map[string]int          // the index of each name and each id
 }
 
 const (
-	// listMaxAge is how long the cached list of events is used before it is reloaded.
+	// listMaxAge is how long the copy is used before the cluster is asked for changes. After a failed read, requests get
+	// the old copy for as long, so that they do not each wait for another timeout.
 	listMaxAge = 2 * time.Second
 	// listTimeout is the time limit for reading the event list. It is short because the /readyz health check waits for
 	// that read.
 	listTimeout = 2 * time.Second
-	// reloadIntervalMin is the minimum time between list reloads caused by unknown event names. It keeps requests with
-	// wrong names from overloading the cluster.
-	reloadIntervalMin = 200 * time.Millisecond
 )
 
-func newEventList(ctx context.Context, c *client.Client, now func() time.Time) *EventList {
-	return &EventList{readCluster: c.Events, ctx: ctx, now: now, readLock: make(chan struct{}, 1)}
+func newEventList(ctx context.Context, cluster eventLister, now func() time.Time) *EventList {
+	return &EventList{cluster: cluster, ctx: ctx, now: now, readLock: make(chan struct{}, 1),
+		lookupLock: make(chan struct{}, 1)}
 }
 
-// List returns all events, ordered by id. The list is cached for listMaxAge, or longer if the cluster is unreachable.
-func (l *EventList) List(ctx context.Context) ([]holdfast.EventSummary, error) {
-	if list, err, ok := l.cached(); ok {
-		return list, err
+// List returns the events that are not offloaded. The result is up to listMaxAge old, or older if the cluster is
+// unreachable.
+func (l *EventList) List(ctx context.Context) (*Listing, error) {
+	if listing, fresh, err := l.cached(); fresh {
+		return listing, err
 	}
-	if err := l.lockReading(ctx); err != nil {
-		return nil, err
-	}
-	defer l.unlockReading()
-	if list, err, ok := l.cached(); ok {
-		return list, err // another request refreshed the list while this one waited for the lock
-	}
-	return l.read()
-}
-
-func (l *EventList) lockReading(ctx context.Context) error {
 	select {
 	case l.readLock <- struct{}{}:
-		return nil
+		defer func() { <-l.readLock }()
 	case <-ctx.Done():
-		return &holdfast.Error{
-			Kind:    holdfast.Unavailable,
-			Message: "the list of events could not be read in time",
-			Err:     ctx.Err(),
-		}
+		return nil, errTooLate(ctx)
 	}
+	if _, fresh, _ := l.cached(); !fresh { // another request may have updated it while this one waited
+		l.update()
+	}
+	listing, _, err := l.cached()
+	return listing, err
 }
 
-func (l *EventList) unlockReading() { <-l.readLock }
-
-// read loads the event list from the cluster. It ignores the caller's cancellation, so that an aborted request does not
-// count as a cluster failure. The caller must have called lockReading.
-func (l *EventList) read() ([]holdfast.EventSummary, error) {
-	l.mu.Lock()
-	l.readsStarted++
-	sequence := l.readsStarted
-	l.mu.Unlock()
-	ctx, cancel := context.WithTimeout(l.ctx, listTimeout)
-	defer cancel()
-	leaderCtx, stop := context.WithTimeout(ctx, listTimeout/2)
-	fresh, leaderErr := l.readCluster(leaderCtx)
-	stop()
-	err := leaderErr
-	// The leader did not answer, so accept a possibly stale list from any node.
-	if leaderErr != nil {
-		fresh, err = l.readCluster(ctx, client.AllowStale())
-	}
-	l.readEndedAt = time.Now()
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.leaderFailure = leaderErr
-	if leaderErr != nil {
-		l.leaderFailedAt = l.now()
-	}
+// Unfinished returns the events of List that may still sell.
+func (l *EventList) Unfinished(ctx context.Context) ([]holdfast.EventSummary, error) {
+	listing, err := l.List(ctx)
 	if err != nil {
-		l.failedAt = l.now()
-		l.failure = err
-		if l.list != nil {
-			return l.list, nil
-		}
 		return nil, err
 	}
-	known := l.list
-	if leaderErr == nil {
-		l.lastLeaderRead = sequence
-		known = nil // the leader's list is complete, so an event that it lacks was deleted
-	}
-	l.list = mergeEvents(fresh, known)
-	l.loadedAt = l.now()
-	l.failure = nil
-	return l.list, nil
+	return slices.DeleteFunc(slices.Clone(listing.Events), func(e holdfast.EventSummary) bool { return e.Finished }), nil
 }
 
-// mergeEvents returns the freshly read list plus any previously known events that it lacks, because a lagging node may
-// not know the newest events. The result is never nil.
-func mergeEvents(fresh, known []holdfast.EventSummary) []holdfast.EventSummary {
-	all := append([]holdfast.EventSummary{}, fresh...)
-	for _, e := range known {
-		if !slices.ContainsFunc(fresh, func(f holdfast.EventSummary) bool { return f.ID == e.ID }) {
-			all = append(all, e)
-		}
-	}
-	slices.SortFunc(all, func(a, b holdfast.EventSummary) int { return cmp.Compare(a.ID, b.ID) })
-	return all
+func errTooLate(ctx context.Context) error {
+	return &holdfast.Error{Kind: holdfast.Unavailable, Message: "the list of events could not be read in time",
+		Err: ctx.Err()}
 }
 
-// cached returns the cached event list, or ok == false if it must be reloaded. After a failed reload, it keeps
-// returning the old list (or the error) for listMaxAge, so that requests do not each wait for another timeout.
-func (l *EventList) cached() (list []holdfast.EventSummary, err error, ok bool) {
+func (l *EventList) cached() (listing *Listing, fresh bool, err error) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
-	now := l.now()
-	switch {
-	case l.list != nil && now.Sub(l.loadedAt) < listMaxAge:
-		return l.list, nil, true
-	case l.failure == nil || now.Sub(l.failedAt) >= listMaxAge:
-		return nil, nil, false
-	case l.list != nil:
-		return l.list, nil, true
+	if l.listing == nil {
+		err = l.failure
 	}
-	return nil, l.failure, true
+	return l.listing, l.now().Before(l.expiresAt), err
 }
 
 // LoadedAt returns when the list was last read successfully.
@@ -159,62 +110,103 @@ func (l *EventList) LoadedAt() time.Time {
 	return l.loadedAt
 }
 
-// Find returns the event with the given name or id. Only the leader of shard 0, which lists all events, can confirm
-// that an event does not exist. While that leader is unreachable, an unknown name therefore yields an error of kind
-// holdfast.Unavailable instead of holdfast.NotFound.
-func (l *EventList) Find(ctx context.Context, name string) (event holdfast.EventSummary, err error) {
-	if len(name) > holdfast.NameBytesMax {
-		return event, apierror.NotFound("event")
-	}
+// ask calls read for the directory's leader. If that fails, or has failed within listMaxAge, it calls read for any node,
+// and returns the leader's error too. It ignores the cancellation of requests, so that an aborted one does not count as
+// a cluster failure.
+func (l *EventList) ask(read func(context.Context, ...client.ReadOption) error) (leaderErr, err error) {
+	ctx, cancel := context.WithTimeout(l.ctx, listTimeout)
+	defer cancel()
 	l.mu.RLock()
-	readsBefore := l.readsStarted
+	if l.now().Sub(l.leaderFailedAt) < listMaxAge {
+		leaderErr = l.leaderFailure
+	}
 	l.mu.RUnlock()
-	list, err := l.List(ctx)
-	if err != nil {
-		return event, err
+	if leaderErr == nil {
+		leaderCtx, stop := context.WithTimeout(ctx, listTimeout/2)
+		leaderErr = read(leaderCtx)
+		stop()
+		l.mu.Lock()
+		l.leaderFailure = leaderErr
+		l.leaderFailedAt = l.now()
+		l.mu.Unlock()
 	}
-	if event, found := findEvent(list, name); found {
-		return event, nil
+	if leaderErr == nil {
+		return nil, nil
 	}
-	if err := l.lockReading(ctx); err != nil {
-		return event, err
-	}
-	defer l.unlockReading()
-	if event, found, err := l.findSince(readsBefore, name); found || err != nil {
-		return event, err // another request refreshed the list while this one waited for the lock
-	}
-	time.Sleep(time.Until(l.readEndedAt.Add(reloadIntervalMin)))
-	if _, err := l.read(); err != nil {
-		return event, err
-	}
-	event, _, err = l.findSince(readsBefore, name)
-	return event, err
+	return leaderErr, read(ctx, client.AllowStale())
 }
 
-// findSince looks up an event in the cached list. readsBefore is the value of l.readsStarted when the visitor's request
-// began. A missing event is reported as holdfast.NotFound only if the list came from the leader after the request
-// began, because an older list may predate the event. If found is false and err is nil, the caller must reload the
-// list.
-func (l *EventList) findSince(readsBefore uint64, name string) (event holdfast.EventSummary, found bool, err error) {
-	l.mu.RLock()
-	defer l.mu.RUnlock()
-	event, found = findEvent(l.list, name)
+// update brings the copy up to date. The caller must hold readLock.
+func (l *EventList) update() {
+	var changes holdfast.EventChanges
+	leaderErr, err := l.ask(func(ctx context.Context, opts ...client.ReadOption) (err error) {
+		changes, err = l.readChanges(ctx, opts)
+		return err
+	})
+	listing := l.listing
 	switch {
-	case found:
-		return event, true, nil
-	case l.lastLeaderRead > readsBefore:
-		return event, false, apierror.NotFound("event")
-	case l.leaderFailure != nil && l.now().Sub(l.leaderFailedAt) < listMaxAge:
-		return event, false, &holdfast.Error{Kind: holdfast.Unavailable, RetryAfter: listMaxAge,
-			Message: "the event is not known here, and the cluster's directory does not answer", Err: l.leaderFailure}
+	case err != nil:
+	case changes.Complete:
+		listing = listing.with(changes)
+	case leaderErr == nil:
+		listing = (*Listing)(nil).with(changes)
+	default:
+		// A node that lags may lack the newest events, so keep those. The next update reads the whole list again.
+		listing = listing.with(changes)
+		changes.Version = holdfast.EventListVersion{}
 	}
-	return event, false, nil
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.failure = err
+	l.expiresAt = l.now().Add(listMaxAge)
+	if err == nil {
+		l.listing = listing
+		l.version = changes.Version
+		l.loadedAt = l.now()
+	}
 }
 
-func findEvent(list []holdfast.EventSummary, name string) (event holdfast.EventSummary, found bool) {
-	at := slices.IndexFunc(list, func(e holdfast.EventSummary) bool { return e.Name == name || e.ID.String() == name })
-	if at < 0 {
-		return event, false
+// readChanges returns the changes since the copy's version. If the node does not know those, Complete is false and
+// Changed has all events that are not offloaded.
+func (l *EventList) readChanges(ctx context.Context, opts []client.ReadOption) (all holdfast.EventChanges, _ error) {
+	if l.version != (holdfast.EventListVersion{}) {
+		if changes, err := l.cluster.EventChanges(ctx, l.version, opts...); err != nil || changes.Complete {
+			return changes, err
+		}
 	}
-	return list[at], true
+	filter := holdfast.EventFilter{InMemory: true}
+	for more := true; more; more = filter.Cursor != "" {
+		page, err := l.cluster.EventPage(ctx, filter, opts...)
+		if err != nil {
+			return all, err
+		}
+		all.Version = cmp.Or(all.Version, page.Version) // the first, so that no change between two pages is lost
+		all.Changed = append(all.Changed, page.Events...)
+		filter.Cursor = page.Next
+	}
+	return all, nil
+}
+
+// with returns the listing after changes. A nil listing is empty. The result is never nil.
+func (old *Listing) with(changes holdfast.EventChanges) *Listing {
+	if old != nil && len(changes.Changed)+len(changes.Deleted) == 0 {
+		return old
+	}
+	byID := map[holdfast.EventID]holdfast.EventSummary{}
+	for _, e := range slices.Concat(cmp.Or(old, &Listing{}).Events, changes.Changed) {
+		byID[e.ID] = e
+		if !e.OffloadedAt.IsZero() {
+			delete(byID, e.ID)
+		}
+	}
+	for _, id := range changes.Deleted {
+		delete(byID, id)
+	}
+	next := &Listing{byName: make(map[string]int, 2*len(byID))}
+	for i, id := range slices.Sorted(maps.Keys(byID)) {
+		next.Events = append(next.Events, byID[id])
+		next.byName[byID[id].Name] = i
+		next.byName[id.String()] = i
+	}
+	return next
 }

@@ -17,40 +17,78 @@ import (
 // fakeDirectory stands in for the cluster's directory of events.
 type fakeDirectory struct {
 	mu          sync.Mutex
-	names       []string
+	events      []holdfast.EventSummary
+	changed     []holdfast.EventID
+	epoch       uint64
 	leaderReads int           // number of linearizable reads that were answered
+	sent        int           // number of events in all answers
 	delay       time.Duration // response time
 	leaderless  bool          // simulates a lost leader: only stale reads succeed
 }
 
 var errNoDirectory = &holdfast.Error{Kind: holdfast.Unavailable, Message: "no leader"}
 
-func (c *fakeDirectory) events(
-	ctx context.Context, opts ...client.ReadOption,
-) (list []holdfast.EventSummary, err error) {
+func (c *fakeDirectory) answer(ctx context.Context, opts []client.ReadOption, fill func(holdfast.EventListVersion)) error {
 	select {
 	case <-time.After(c.delay):
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return ctx.Err()
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(opts) == 0 && c.leaderless {
-		return nil, errNoDirectory
+		return errNoDirectory
 	}
 	if len(opts) == 0 {
 		c.leaderReads++
 	}
-	for i, name := range c.names {
-		list = append(list, holdfast.EventSummary{EventRef: holdfast.EventRef{ID: holdfast.EventID(i + 1), Name: name}})
-	}
-	return list, nil
+	fill(holdfast.EventListVersion{Epoch: c.epoch, Changes: uint64(len(c.changed))})
+	return nil
 }
 
-func (c *fakeDirectory) add(name string) {
+func (c *fakeDirectory) EventPage(
+	ctx context.Context, f holdfast.EventFilter, opts ...client.ReadOption,
+) (page holdfast.EventPage, err error) {
+	err = c.answer(ctx, opts, func(version holdfast.EventListVersion) {
+		page.Version = version
+		for _, e := range c.events {
+			if f.InMemory && e.OffloadedAt.IsZero() || slices.Contains(f.Names, e.Name) {
+				page.Events = append(page.Events, e)
+				c.sent++
+			}
+		}
+	})
+	return page, err
+}
+
+func (c *fakeDirectory) EventChanges(
+	ctx context.Context, since holdfast.EventListVersion, opts ...client.ReadOption,
+) (changes holdfast.EventChanges, err error) {
+	err = c.answer(ctx, opts, func(version holdfast.EventListVersion) {
+		if since.Epoch != version.Epoch {
+			return
+		}
+		changes = holdfast.EventChanges{Complete: true, Version: version}
+		for _, id := range c.changed[since.Changes:] {
+			changes.Changed = append(changes.Changed, c.events[id-1])
+			c.sent++
+		}
+	})
+	return changes, err
+}
+
+func (c *fakeDirectory) add(name string) holdfast.EventID {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.names = append(c.names, name)
+	id := holdfast.EventID(len(c.events) + 1)
+	c.events = append(c.events, holdfast.EventSummary{EventRef: holdfast.EventRef{ID: id, Name: name}})
+	c.changed = append(c.changed, id)
+	return id
+}
+
+func (c *fakeDirectory) offload(id holdfast.EventID) {
+	c.events[id-1].OffloadedAt = time.Now()
+	c.changed = append(c.changed, id)
 }
 
 func (c *fakeDirectory) leaderReadCount() int {
@@ -62,9 +100,9 @@ func (c *fakeDirectory) leaderReadCount() int {
 // withEventList runs f in virtual time, with an EventList that has just loaded its events from a fake cluster.
 func withEventList(t *testing.T, f func(t *testing.T, c *fakeDirectory, k *EventList)) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &fakeDirectory{names: []string{"old"}, delay: 2 * time.Millisecond}
-		k := &EventList{ctx: t.Context(), now: time.Now, readLock: make(chan struct{}, 1)}
-		k.readCluster = c.events
+		c := &fakeDirectory{epoch: 1, delay: 2 * time.Millisecond}
+		c.add("old")
+		k := newEventList(t.Context(), c, time.Now)
 		if _, err := k.Find(t.Context(), "old"); err != nil {
 			t.Fatal(err)
 		}
@@ -104,7 +142,7 @@ func TestWrongNamesCostTheDirectoryLittle(t *testing.T) {
 					if _, err := k.Find(t.Context(), name); !errors.Is(err, holdfast.NotFound) {
 						t.Errorf("%s: %v", name, err)
 					}
-					if took := time.Since(at); took > 2*(reloadIntervalMin+c.delay) {
+					if took := time.Since(at); took > 2*(pauseAfterMiss+c.delay) {
 						t.Errorf("%s took %v", name, took)
 					}
 					time.Sleep(10 * time.Millisecond)
@@ -112,7 +150,8 @@ func TestWrongNamesCostTheDirectoryLittle(t *testing.T) {
 			})
 		}
 		all.Wait()
-		if asked, most := c.leaderReadCount()-before, int(time.Since(began)/reloadIntervalMin)+1; asked > most {
+		// Each pause allows one read of the names, and one of the list's changes.
+		if asked, most := c.leaderReadCount()-before, 2*int(time.Since(began)/pauseAfterMiss+1); asked > most {
 			t.Errorf("the directory was asked %d times in %v, want %d at most", asked, time.Since(began), most)
 		}
 
@@ -165,23 +204,73 @@ func TestCancelledRequestIsNoFailureOfTheCluster(t *testing.T) {
 	})
 }
 
+func names(t *testing.T, k *EventList) (all []string) {
+	time.Sleep(listMaxAge)
+	listing, err := k.List(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, e := range listing.Events {
+		all = append(all, e.Name)
+	}
+	return all
+}
+
+func TestOnlyChangesAreReadAgain(t *testing.T) {
+	withEventList(t, func(t *testing.T, c *fakeDirectory, k *EventList) {
+		c.sent = 0
+		for range 10 {
+			names(t, k)
+		}
+		if c.sent != 0 {
+			t.Errorf("%d events were read although none has changed", c.sent)
+		}
+		c.add("new")
+		c.offload(1)
+		if got := names(t, k); !slices.Equal(got, []string{"new"}) || c.sent != 2 {
+			t.Errorf("after two changes, %d events were read, and the list has %v", c.sent, got)
+		}
+	})
+}
+
+func TestOffloadedEventsAreReadOnlyByName(t *testing.T) {
+	withEventList(t, func(t *testing.T, c *fakeDirectory, _ *EventList) {
+		for i := range 100 {
+			c.offload(c.add(fmt.Sprint("past-", i)))
+		}
+		c.sent = 0
+		started := newEventList(t.Context(), c, time.Now)
+		names(t, started)
+		if c.sent != 1 {
+			t.Errorf("a frontend has read %d events at its start", c.sent)
+		}
+		began := time.Now()
+		for i := range 100 {
+			c.leaderless = i >= 50
+			if e, err := started.Find(t.Context(), fmt.Sprint("past-", i)); err != nil || int(e.ID) != i+2 {
+				t.Fatalf("past-%d: %+v, %v", i, e, err)
+			}
+		}
+		if took := time.Since(began); took > time.Second {
+			t.Errorf("names that exist have waited like wrong ones: %v", took)
+		}
+	})
+}
+
 // A node that has just restarted may return an outdated event list. Events that are already known must not disappear.
 func TestOutdatedListHidesNoEvent(t *testing.T) {
-	event := func(id holdfast.EventID, title string) holdfast.EventSummary {
-		return holdfast.EventSummary{EventRef: holdfast.EventRef{ID: id}, Title: title}
-	}
-	known := []holdfast.EventSummary{event(1, "old"), event(2, "two")}
-	for what, c := range map[string]struct{ fresh, want []holdfast.EventSummary }{
-		"an empty list": {nil, known},
-		"an old list":   {known[:1], known},
-		"a new event":   {[]holdfast.EventSummary{event(3, "three"), known[1], known[0]}, []holdfast.EventSummary{known[0], known[1], event(3, "three")}},
-		"a new title":   {[]holdfast.EventSummary{event(1, "new")}, []holdfast.EventSummary{event(1, "new"), known[1]}},
-	} {
-		if got := mergeEvents(c.fresh, known); !slices.Equal(got, c.want) {
-			t.Errorf("%s: %v", what, got)
+	withEventList(t, func(t *testing.T, c *fakeDirectory, k *EventList) {
+		c.add("two")
+		names(t, k)
+		c.epoch++
+		c.events = c.events[:1]
+		c.leaderless = true
+		if got := names(t, k); !slices.Equal(got, []string{"old", "two"}) {
+			t.Errorf("from a node that lags: %v", got)
 		}
-	}
-	if mergeEvents(nil, nil) == nil {
-		t.Error("without events the list is nil, want an empty one")
-	}
+		c.leaderless = false
+		if got := names(t, k); !slices.Equal(got, []string{"old"}) {
+			t.Errorf("from the leader, at which the event is deleted: %v", got)
+		}
+	})
 }

@@ -1,12 +1,18 @@
 package frontend
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"net/http"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -24,6 +30,10 @@ type healthChecks struct {
 	stopping atomic.Bool
 	// The times of the last two checks that passed, in Unix milliseconds. One alone is a script that awaits the start.
 	lastMs, previousMs atomic.Int64
+
+	holdsMu        sync.Mutex // held by CheckHolds; guards the next two fields
+	holdsCheckedAt time.Time
+	holdsErr       error
 }
 
 // healthCheckWindow is how recent two health checks must be to show that a load balancer is watching.
@@ -51,8 +61,49 @@ func (s *Server) Ready() error {
 	return nil
 }
 
+const (
+	holdsCheckMaxAge  = 500 * time.Millisecond // anyone can call /readyz, so calls share one check
+	holdsCheckTimeout = 2 * time.Second        // longer than an election
+)
+
+// CheckHolds returns an error if a shard would refuse every hold from this frontend now. It asks each shard's leader,
+// over the connections that holds use.
+func (s *Server) CheckHolds() error {
+	h := &s.health
+	h.holdsMu.Lock()
+	defer h.holdsMu.Unlock()
+	if s.cfg.Now().Sub(h.holdsCheckedAt) >= holdsCheckMaxAge {
+		h.holdsErr = s.askLeaders()
+		h.holdsCheckedAt = s.cfg.Now()
+	}
+	return h.holdsErr
+}
+
+func (s *Server) askLeaders() error {
+	ctx, cancel := context.WithTimeout(s.ctx, holdsCheckTimeout)
+	defer cancel()
+	none := func(holdfast.ShardID) query.None { return query.None{} }
+	// AllowStale is for the number of shards, because a hold needs no leader of the directory.
+	obstacles, err := conn.AskEachShard(ctx, s.cfg.Client, query.HoldObstacle, none, conn.AllowStale())
+	for i, obstacle := range obstacles {
+		if obstacle != "" {
+			return fmt.Errorf("shard %d takes no holds: %s", i+1, obstacle)
+		}
+	}
+	if err != nil {
+		return errors.New("the leader of a shard does not answer") // err has addresses, and this text is public
+	}
+	return nil
+}
+
+// readyz says whether this frontend can sell. A load balancer adds ?exclude=sales, because tickets, doors and the other
+// shards must stay reachable while one shard takes no holds.
 func (s *Server) readyz(r *server.Request) error {
-	if err := s.Ready(); err != nil {
+	err := s.Ready()
+	if err == nil && r.URL.Query().Get("exclude") != "sales" {
+		err = s.CheckHolds()
+	}
+	if err != nil {
 		return r.Bytes(http.StatusServiceUnavailable, "text/plain; charset=utf-8", []byte(err.Error()+"\n"))
 	}
 	return r.Bytes(http.StatusOK, "text/plain; charset=utf-8", []byte("ready\n"))

@@ -34,9 +34,12 @@ paths:
   /api/v1/events:
     get:
       operationId: listEvents
-      summary: The events
+      summary: The events that are not over
+      parameters:
+        - {name: cursor, in: query, description: "`next_cursor` of the page before", schema: {type: string}}
+        - {name: limit, in: query, description: events on the page, schema: {type: integer, minimum: 1, maximum: 200, default: 200}}
       responses:
-        "200": {description: The events by number, content: {application/json: {schema: {$ref: "#/components/schemas/Events"}}}}
+        "200": {description: A page of events by their start; those without a date come last, content: {application/json: {schema: {$ref: "#/components/schemas/Events"}}}}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/events/{event}:
     parameters: [{$ref: "#/components/parameters/event"}]
@@ -529,14 +532,17 @@ components:
               id: {type: string}
               name: {type: string}
               title: {type: string}
+              starts_ms: {type: integer}
             additionalProperties: false
             type: object
             required: [id, name, title]
           type: array
+        next_cursor: {type: string, description: absent on the last page}
         server_time_ms: {type: integer}
       additionalProperties: false
       type: object
       required: [events, server_time_ms]
+      description: Events is a page of the coming events.
     Tier:
       properties:
         index: {type: integer}

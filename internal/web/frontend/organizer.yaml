@@ -93,6 +93,9 @@ paths:
       summary: "List the events"
       description: "It lists the organization's events, drafts included, oldest first. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event list."
       parameters:
+        - {name: name, in: query, required: false, description: "only the event that has this name", schema: {type: string}}
+        - {name: show, in: query, required: false, description: "only the dates of the show that has this name", schema: {type: string}}
+        - {name: newest_first, in: query, required: false, description: "begin with the event that was created last", schema: {type: boolean}}
         - {name: cursor, in: query, required: false, schema: {type: string}}
         - {name: limit, in: query, required: false, schema: {type: integer}}
       responses:

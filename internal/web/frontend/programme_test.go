@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"regexp"
@@ -8,9 +9,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
 // listed returns the names of the events that a page links to, in their order.
@@ -86,9 +92,46 @@ func TestProgramme(t *testing.T) {
 		b.get(s, "/?"+query).want(http.StatusBadRequest)
 	}
 
+	var paged []string
+	for cursor, more := "", true; more; more = cursor != "" {
+		var list shop.EventListResponse
+		must(t, json.Unmarshal(b.api(s, "GET", "/api/v1/events?limit=7&cursor="+cursor, nil).want(200).body, &list))
+		for _, e := range list.Events {
+			paged = append(paged, e.Name)
+		}
+		cursor = list.NextCursor
+	}
+	want := slices.Concat([]string{"tonight"}, may, []string{"after-midnight"}, flute, []string{"flute-4", "flute-5", "undated"})
+	if !slices.Equal(paged, want) {
+		t.Errorf("the pages of the API list %v, want %v", paged, want)
+	}
+	for _, query := range []string{"limit=0", "limit=201", "cursor=x"} {
+		b.api(s, "GET", "/api/v1/events?"+query, nil).want(http.StatusBadRequest)
+	}
+
 	fresh := g.serve()
 	b.get(fresh, "/").want(http.StatusOK)
 	if cached := len(fresh.events.Cached()); cached != 24 {
 		t.Errorf("a page of 24 events has loaded %d", cached)
+	}
+}
+
+func TestOffloadedEventsKeepTheirAddresses(t *testing.T) {
+	spec := hallSpec("past")
+	spec.Organization = "opera"
+	g := newTestCluster(t, spec)
+	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.SetSale{State: holdfast.SaleClosed}))
+	must(t, admin.Of(g.client).OffloadEvent(t.Context(), g.event))
+	s := g.serve()
+	b := newBrowser(t)
+	for _, path := range []string{"/", "/organizers/opera"} {
+		if got := listed(b.get(s, path)); got != nil {
+			t.Errorf("%s lists %v", path, got)
+		}
+	}
+	b.get(s, "/e/past").want(http.StatusOK)
+	b.get(g.serve(), "/e/"+g.event.ID.String()).want(http.StatusOK)
+	for _, path := range []string{"/organizers/other", "/organizers/%ff", "/e/%ff"} {
+		b.get(s, path).want(http.StatusNotFound)
 	}
 }

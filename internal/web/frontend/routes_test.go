@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
@@ -94,7 +95,8 @@ func TestReadyzWithoutTheCluster(t *testing.T) {
 	w.set(true)
 	// Let the cached event list expire. The frontend cannot refresh the list, but must still report that it is ready.
 	g.clock.advance(3 * time.Second)
-	b.get(s, "/readyz").want(200)
+	b.get(s, "/readyz?exclude=sales").want(200)
+	b.get(s, "/readyz").want(503)
 	began := time.Now()
 	var all sync.WaitGroup
 	statuses := make([]int, 20)
@@ -107,7 +109,7 @@ func TestReadyzWithoutTheCluster(t *testing.T) {
 		t.Errorf("%v after %v", statuses, time.Since(began))
 	}
 	g.clock.advance(clusterTimeout)
-	b.get(s, "/readyz").want(503)
+	b.get(s, "/readyz?exclude=sales").want(503)
 	b.get(s, "/livez").want(200)
 	b.api(s, "GET", "/api/v1/events/evening", nil).want(200)
 	w.set(false)
@@ -115,6 +117,20 @@ func TestReadyzWithoutTheCluster(t *testing.T) {
 		g.clock.advance(2 * time.Second)
 		return b.get(s, "/readyz").status == 200
 	})
+}
+
+func TestReadyzSaysNoWhileHoldsFail(t *testing.T) {
+	g := newTestCluster(t, hallSpec("evening"))
+	s := g.serve()
+	b := newBrowser(t)
+	b.get(s, "/readyz").want(200)
+	must(t, admin.Of(g.client).SetRestoreEpoch(t.Context(), g.event.Shard, 7, false))
+	g.clock.advance(holdsCheckMaxAge)
+	b.get(s, "/readyz").want(503).wantText("payments resume")
+	b.get(s, "/readyz?exclude=sales").want(200)
+	must(t, admin.Of(g.client).SetRestoreEpoch(t.Context(), g.event.Shard, 7, true))
+	g.clock.advance(holdsCheckMaxAge)
+	b.get(s, "/readyz").want(200)
 }
 
 // A stopping frontend fails its health check, and serves everything else until a load balancer can have noticed.

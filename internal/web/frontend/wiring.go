@@ -148,7 +148,7 @@ func (s *Server) buildWaitingRoom() {
 		Relays:       cfg.DrandRelays,
 		Fetch:        cfg.FetchRound,
 		Client:       cfg.Client,
-		ListEvents:   s.events.List,
+		ListEvents:   s.events.Unfinished,
 		Log:          cfg.Logger,
 		PollInterval: cfg.beaconInterval,
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -181,8 +182,10 @@ func withoutPayments(
 const (
 	sweepEvery       = 10 * time.Minute
 	holdsPerSweepMax = 1000 // holds checked per event in one sweep
-	// An offloaded event gets no more holds, so the sweeps of its first day are enough.
-	sweepOffloadedFor = 24 * time.Hour
+	// An offloaded event gets no more holds, so the sweeps of its first hour are enough. A sweeper that has just started,
+	// or has failed since, looks back further.
+	sweepOffloadedFor = time.Hour
+	sweepLookBackMax  = 24 * time.Hour
 )
 
 // Sweeper erases the personal data of buyers who did not complete their purchase, some minutes after their hold has
@@ -190,6 +193,8 @@ const (
 type Sweeper struct {
 	Client *client.Client
 	Logger *slog.Logger // required by Run
+
+	sweptAtMs atomic.Int64 // when the last sweep without an error began
 }
 
 // Run periodically erases the personal data of abandoned holds (see Sweep), until ctx ends.
@@ -206,15 +211,15 @@ func (s *Sweeper) Run(ctx context.Context) {
 // Sweep erases the personal data of abandoned holds in all events, and returns the number of those holds. A cluster
 // member that is unreachable learns of the erasure from the other members later.
 func (s *Sweeper) Sweep(ctx context.Context) (erased int, err error) {
-	events, err := s.Client.Events(ctx, client.AllowStale())
+	began := time.Now()
+	events, err := s.Client.FindEvents(ctx, holdfast.EventFilter{InMemory: true}, client.AllowStale())
 	if err != nil {
 		return 0, err
 	}
-	var failures []error
-	for _, event := range events {
-		if !event.OffloadedAt.IsZero() && time.Since(event.OffloadedAt) > sweepOffloadedFor {
-			continue
-		}
+	fromMs := max(s.sweptAtMs.Load()-sweepOffloadedFor.Milliseconds(), began.Add(-sweepLookBackMax).UnixMilli())
+	offloaded, err := s.Client.FindEvents(ctx, holdfast.EventFilter{OffloadedFromMs: fromMs}, client.AllowStale())
+	failures := []error{err}
+	for _, event := range slices.Concat(events, offloaded) {
 		abandoned, err := AbandonedHolds(ctx, s.Client, event.EventRef, holdsPerSweepMax)
 		if err == nil && len(abandoned) > 0 {
 			_, err = StoreOf(s.Client).ErasePersons(ctx, abandoned)
@@ -222,5 +227,8 @@ func (s *Sweeper) Sweep(ctx context.Context) (erased int, err error) {
 		}
 		failures = append(failures, err)
 	}
-	return erased, errors.Join(failures...)
+	if err = errors.Join(failures...); err == nil {
+		s.sweptAtMs.Store(began.UnixMilli())
+	}
+	return erased, err
 }

@@ -107,31 +107,6 @@ func newDetailsResponse(spec *eventspec.Spec) *DetailsResponse {
 	return out
 }
 
-type EventListResponse struct {
-	Events       []eventSummaryResponse `json:"events"`
-	ServerTimeMs int64                  `json:"server_time_ms"`
-}
-
-type eventSummaryResponse struct {
-	ID    string `json:"id"`
-	Name  string `json:"name"`
-	Title string `json:"title"`
-}
-
-func (s *Service) listEvents(r *server.Request) error {
-	list, err := s.cfg.Events.List(r.Context())
-	if err != nil {
-		return err
-	}
-	out := EventListResponse{Events: []eventSummaryResponse{}, ServerTimeMs: s.cfg.Now().UnixMilli()}
-	for _, e := range list {
-		if e.Published {
-			out.Events = append(out.Events, eventSummaryResponse{ID: e.ID.String(), Name: e.Name, Title: e.Title})
-		}
-	}
-	return r.JSON(http.StatusOK, out)
-}
-
 func (s *Service) getEvent(r *server.Request) error {
 	v := r.Event.View(s.cfg.Now())
 	return r.JSON(http.StatusOK, newEventResponse(&v, s.cfg.Now()))

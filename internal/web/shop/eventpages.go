@@ -23,26 +23,20 @@ import (
 // This file serves an event's page.
 
 // redirectToNextDate answers a request for the page of a show, which no event is named after. It reports whether a show
-// of this name has a date to come. If several organizations have one, the oldest counts.
+// of this name has a date to come.
 func (s *Service) redirectToNextDate(r *server.Request, show string) bool {
-	list, _ := s.cfg.Events.List(r.Context()) // after an error, there is no such page
-	var next *eventspec.Spec
-	for _, listed := range list {
-		if listed.Show != show || !listed.Published || !listed.OffloadedAt.IsZero() ||
-			next != nil && listed.Organization != next.Organization {
-			continue
-		}
-		if e, err := s.cfg.Events.Get(r.Context(), listed.Name); err == nil && !e.Spec().IsOver(s.cfg.Now().UnixMilli()) &&
-			e.Spec().Status != eventspec.StatusCancelled &&
-			(next == nil || e.Spec().Details.Starts.UnixMs < next.Details.Starts.UnixMs) {
-			next = e.Spec()
+	index, err := s.programmes(r.Context())
+	if err != nil {
+		return false
+	}
+	for _, date := range index.datesOf[show] {
+		if e, err := s.cfg.Events.Get(r.Context(), date.Name); err == nil && e.Spec().Status != eventspec.StatusCancelled {
+			next := url.URL{Path: "/e/" + date.Name, RawQuery: r.URL.RawQuery}
+			http.Redirect(r.Writer, r.Request, next.String(), http.StatusFound)
+			return true
 		}
 	}
-	if next != nil {
-		http.Redirect(r.Writer, r.Request, (&url.URL{Path: "/e/" + next.Name, RawQuery: r.URL.RawQuery}).String(),
-			http.StatusFound)
-	}
-	return next != nil
+	return false
 }
 
 func (s *Service) eventPage(r *server.Request) error {

@@ -3,26 +3,25 @@ package shop
 import (
 	"cmp"
 	"io"
-	"maps"
-	"math"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/present"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// This file serves the programme: the coming events of the site or of one organization, by date. It searches and sorts
-// the cached list of events, and loads only the events that a page shows.
+// This file serves the programme: the coming events of the site or of one organization, by date. A page loads only the
+// events that it shows. A search also reads the titles of all coming events, from the frontend's memory.
 
 const (
 	showsPerPage   = 24
@@ -38,34 +37,31 @@ func (s *Service) programmePage(p *server.PageRequest) error {
 	if err != nil {
 		return err
 	}
-	all, err := s.cfg.Events.List(p.Context())
+	index, err := s.programmes(p.Context())
 	if err != nil {
 		return err
 	}
-	organization := p.PathValue("organization")
-	if organization != "" {
-		hasPublished := func(e holdfast.EventSummary) bool { return e.Published && e.Organization == organization }
-		if !slices.ContainsFunc(all, hasPublished) {
-			return apierror.NotFound("page")
+	v := page.ListView{Frame: p.Frame, Path: p.URL.Path, Search: filter.search, Month: filter.month}
+	coming := index.site
+	if organization := p.PathValue("organization"); organization == "" {
+		v.Organizers = organizerLinks(p, index.organizers)
+	} else {
+		if coming, err = s.programmeOf(p, index, organization); err != nil {
+			return err
 		}
 		p.Frame.Theme = p.BrandOf(organization).Look(p.Locale)
+		v.Frame = p.Frame
 	}
-	coming := s.coming(all, func(e *holdfast.EventSummary) bool {
-		return organization == "" || e.Organization == organization
-	})
-
-	v := page.ListView{Frame: p.Frame, Path: p.URL.Path, Search: filter.search, Month: filter.month}
-	v.Searchable = len(coming) > plainProgrammeMax || filter.search != "" || filter.month != ""
-	v.Organizers = organizerLinks(p, coming)
-	coming = slices.DeleteFunc(coming, func(e *holdfast.EventSummary) bool { return !filter.matches(p, e) })
+	v.Searchable = len(coming.events) > plainProgrammeMax || filter.search != "" || filter.month != ""
+	if filter.search != "" {
+		differs := func(e *holdfast.EventSummary) bool { return !filter.matches(p, e) }
+		coming = newProgramme(slices.DeleteFunc(slices.Clone(coming.events), differs))
+	}
 	if v.Searchable {
-		v.Months = monthLinks(p, filter, coming)
-	}
-	if filter.month != "" {
-		coming = slices.DeleteFunc(coming, func(e *holdfast.EventSummary) bool { return monthOf(e) != filter.month })
+		v.Months = monthLinks(p, filter, coming.months)
 	}
 
-	shows := groupByShow(coming)
+	shows := coming.showsIn(filter.month)
 	pages := max(1, (len(shows)+showsPerPage-1)/showsPerPage)
 	filter.page = min(filter.page, pages) // the programme gets shorter as events end
 	if filter.page > 1 {
@@ -81,6 +77,23 @@ func (s *Service) programmePage(p *server.PageRequest) error {
 		}
 	}
 	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.List(w, v) })
+}
+
+// programmeOf returns an organization's programme. An organization has a page once it has published an event, and keeps
+// it when all its events are offloaded.
+func (s *Service) programmeOf(p *server.PageRequest, index *programmeIndex, organization string) (*programme, error) {
+	if own := index.ofOrganization[organization]; own != nil {
+		return own, nil
+	}
+	if len(organization) > holdfast.NameBytesMax || !utf8.ValidString(organization) {
+		return nil, apierror.NotFound("page")
+	}
+	filter := holdfast.EventFilter{Organization: organization, OffloadedFromMs: 1, Limit: showsPerPage}
+	past, err := s.cfg.Client.EventPage(p.Context(), filter, client.AllowStale())
+	if !slices.ContainsFunc(past.Events, func(e holdfast.EventSummary) bool { return e.Published }) {
+		return nil, cmp.Or(err, apierror.NotFound("page"))
+	}
+	return &programme{}, nil
 }
 
 // programmeFilter is what the address of a programme's page asks for.
@@ -126,9 +139,6 @@ func (f programmeFilter) onPage(number int) string {
 // matches reports whether each word of the search is in the event's title, as written or as translated, in its venue or
 // among its performers.
 func (f programmeFilter) matches(p *server.PageRequest, e *holdfast.EventSummary) bool {
-	if f.search == "" {
-		return true
-	}
 	title := cmp.Or(e.Title, e.Name)
 	texts := []string{title, p.BrandOf(e.Organization).Text(p.Locale, title), e.Venue, e.Performers}
 	text := strings.ToLower(strings.Join(texts, " "))
@@ -140,76 +150,27 @@ func (f programmeFilter) matches(p *server.PageRequest, e *holdfast.EventSummary
 	return true
 }
 
-// coming returns the wanted events that are published and not over, by their start. Those without a date come last.
-func (s *Service) coming(all []holdfast.EventSummary, wanted func(*holdfast.EventSummary) bool) []*holdfast.EventSummary {
-	nowMs := s.cfg.Now().UnixMilli()
-	var events []*holdfast.EventSummary
-	for i := range all {
-		e := &all[i]
-		isOver := !e.OffloadedAt.IsZero() || e.EndsMs != 0 && e.EndsMs <= nowMs
-		if e.Published && !isOver && wanted(e) {
-			events = append(events, e)
-		}
+// monthLinks returns a link to all dates, and one to each month.
+func monthLinks(p *server.PageRequest, filter programmeFilter, months []programmeMonth) []page.MonthLink {
+	linkTo := func(month, text string) page.MonthLink {
+		target := filter
+		target.month = month
+		return page.MonthLink{Link: page.Link{Text: text, URL: target.onPage(1)}, Current: month == filter.month}
 	}
-	slices.SortStableFunc(events, func(a, b *holdfast.EventSummary) int {
-		return cmp.Compare(cmp.Or(a.StartsMs, math.MaxInt64), cmp.Or(b.StartsMs, math.MaxInt64))
-	})
-	return events
-}
-
-// groupByShow puts the dates of each show together, in the order of each show's first one.
-func groupByShow(events []*holdfast.EventSummary) (shows [][]*holdfast.EventSummary) {
-	indexOf := map[eventspec.ShowKey]int{}
-	for _, e := range events {
-		key := eventspec.ShowKey{Organization: e.Organization, Name: e.Show}
-		if _, seen := indexOf[key]; !seen {
-			indexOf[key] = len(shows)
-			shows = append(shows, nil)
-		}
-		shows[indexOf[key]] = append(shows[indexOf[key]], e)
-	}
-	return shows
-}
-
-// monthOf returns the month in which an event starts at its venue, or "" if it has no date.
-func monthOf(e *holdfast.EventSummary) string {
-	if e.StartsMs == 0 {
-		return ""
-	}
-	return timezone.In(e.StartsMs, e.TimeZone).Format(holdfast.MonthLayout)
-}
-
-// monthLinks returns a link to all dates, and one to each month that has any of the events.
-func monthLinks(p *server.PageRequest, filter programmeFilter, events []*holdfast.EventSummary) []page.MonthLink {
-	texts := map[string]string{"": p.Locale.Text("All dates")}
-	for _, e := range events {
-		if month := monthOf(e); texts[month] == "" {
-			texts[month] = p.Locale.Month(timezone.In(e.StartsMs, e.TimeZone))
-		}
-	}
-	var links []page.MonthLink
-	current := filter.month
-	for _, month := range slices.Sorted(maps.Keys(texts)) {
-		filter.month = month
-		link := page.Link{Text: texts[month], URL: filter.onPage(1)}
-		links = append(links, page.MonthLink{Link: link, Current: month == current})
+	links := []page.MonthLink{linkTo("", p.Locale.Text("All dates"))}
+	for _, month := range months {
+		links = append(links, linkTo(month.name, p.Locale.Month(month.first)))
 	}
 	return links
 }
 
-// organizerLinks returns a link to the programme of each organization that has one of the events, if there are several.
-func organizerLinks(p *server.PageRequest, events []*holdfast.EventSummary) []page.Link {
-	names := map[string]bool{}
-	for _, e := range events {
-		if e.Organization != "" {
-			names[e.Organization] = true
-		}
-	}
+// organizerLinks returns a link to the programme of each organization, if there are several.
+func organizerLinks(p *server.PageRequest, names []string) []page.Link {
 	if len(names) < 2 {
 		return nil
 	}
 	var links []page.Link
-	for _, name := range slices.Sorted(maps.Keys(names)) {
+	for _, name := range names {
 		link := page.Link{Text: name, URL: "/organizers/" + url.PathEscape(name)}
 		if b := p.BrandOf(name); b != nil && b.Profile.Name != "" {
 			link.Text = b.Look(p.Locale).Name
@@ -253,9 +214,11 @@ func (s *Service) otherDates(p *server.PageRequest) []page.ListedEvent {
 	if spec.Details.Show == "" && len(p.View.Event.Dates) == 0 {
 		return nil
 	}
-	all, _ := s.cfg.Events.List(p.Context()) // after an error, the page lacks the other dates
-	dates := s.coming(all, func(e *holdfast.EventSummary) bool {
-		return e.Show == spec.ShowName() && e.Organization == spec.Organization && e.ID != p.Event.Ref.ID
-	})
+	index, err := s.programmes(p.Context())
+	if err != nil {
+		return nil // the page lacks the other dates
+	}
+	isThisDate := func(e *holdfast.EventSummary) bool { return e.ID == p.Event.Ref.ID }
+	dates := slices.DeleteFunc(slices.Clone(index.datesOf[spec.ShowName()]), isThisDate)
 	return s.listedShow(p, dates, eventspec.DatesMax).Dates
 }

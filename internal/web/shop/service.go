@@ -52,6 +52,8 @@ type Service struct {
 	streams       atomic.Int64             // open streams of changes
 	streamUsage   overload.NetworkUsage    // open streams of each client network
 	waitlistJoins *overload.NetworkBuckets // mail addresses that each client network adds to waitlists
+
+	programmeCache programmeCache
 }
 
 // New returns a Service.

@@ -1,0 +1,30 @@
+package fsm
+
+import "github.com/holdfast-db/holdfast/fsm/holdfast"
+
+// Usage returns how much of each limit of the shard is used. An event is listed only if its usage IsNotable.
+func (m *Machine) Usage() []holdfast.Usage {
+	usage := func(limit, of string, used, most int) holdfast.Usage {
+		return holdfast.Usage{Limit: limit, Of: of, Used: int64(used), Max: int64(most)}
+	}
+	shard := m.shard.String()
+	all := []holdfast.Usage{
+		usage("events_in_memory", shard, len(m.state.events), m.limit(holdfast.EventsInMemoryMax)),
+		usage("pictures", shard, m.picturesInUse(), m.picturesMax()),
+		usage("pictures_in_memory", shard, m.state.pictures.Len(), picturesInMemoryFactor*m.picturesMax()),
+	}
+	for _, e := range m.state.events {
+		if e.isFinished() {
+			continue
+		}
+		for _, u := range []holdfast.Usage{
+			usage("access_codes", e.spec.Name, m.state.accessCodes.Len(e.index), m.limit(holdfast.CodesPerEventMax)),
+			usage("waitlist", e.spec.Name, len(e.waitlist), m.limit(holdfast.WaitlistMax)),
+		} {
+			if u.IsNotable() {
+				all = append(all, u)
+			}
+		}
+	}
+	return all
+}
