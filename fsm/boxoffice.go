@@ -50,7 +50,7 @@ func (m *Machine) staffHold(c *command.StaffHold) holdfast.Outcome {
 	}
 	p := m.beginPlan(e, id.StaffBuyer(), slot, 0, c.Allocation)
 	request := m.staffRequest(e, c, p.before)
-	if outcome := m.picker.Pick(&e.units, &request); outcome != holdfast.OK {
+	if outcome := m.pickInShare(e, &request); outcome != holdfast.OK {
 		return outcome
 	}
 	p.units = m.picker.Units

@@ -1,6 +1,9 @@
 package fsm
 
-import "github.com/holdfast-db/holdfast/fsm/holdfast"
+import (
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/state/container"
+)
 
 // This file checks tickets that were passed on or returned for resale.
 
@@ -18,6 +21,10 @@ func (c *checker) checkTransfers() {
 		details := c.state.orderDetails.At(o.Details)
 		all := c.state.transfersOf(details)
 		transfers += len(all)
+		for _, x := range all {
+			found := c.orderByTransfer.Find(container.HashID(c.hashSeed, x.ID), func(order uint32) bool { return order == slot })
+			c.require(found != 0, RuleIndex, "the index lacks the order of %s", x.ID)
+		}
 		if len(all) == 0 && details.ForResale == 0 {
 			continue
 		}
@@ -32,6 +39,8 @@ func (c *checker) checkTransfers() {
 	c.require(transfers == c.state.transfers.Len() && resales == len(c.resales) && len(c.resalesDue) == 0, RuleIndex,
 		"the orders have %d transfers and %d returned tickets, but %d are stored, %d indexed and %d due",
 		transfers, resales, c.state.transfers.Len(), len(c.resales), len(c.resalesDue))
+	c.require(c.orderByTransfer.Len() == transfers, RuleIndex, "the orders have %d transfers, but %d are indexed",
+		transfers, c.orderByTransfer.Len())
 }
 
 // checkTransfersOf checks that a ticket has one holder, and that each holder got a version that none before had.

@@ -195,6 +195,8 @@ func (m *Machine) Apply(index uint64, data []byte, out *command.Output) {
 	}
 	m.output = applyOutput{changes: m.output.changes[:0], wantResults: out.WantResults, result: m.output.result}
 	out.Reset()
+	clear(m.searches)
+	clear(m.explanations)
 	m.changeBeforeEntry = m.state.orderIndex.LastChange
 	// Never lower the cluster version. An entry can carry an older one if it was written by a new leader that had not
 	// yet learned of an upgrade.

@@ -58,7 +58,7 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 		return outcome
 	}
 	m.beginPlan(e, c.Buyer, 0, codeSlot, c.Allocation)
-	if outcome := m.planSelections(e, c.Selections); outcome != holdfast.OK {
+	if outcome := m.planInShare(e, c.Selections); outcome != holdfast.OK {
 		return outcome
 	}
 
@@ -119,7 +119,7 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	if outcome := m.checkTicketCount(e, tickets); outcome != holdfast.OK {
 		return outcome
 	}
-	if outcome := m.planSelections(e, c.Selections); outcome != holdfast.OK {
+	if outcome := m.planInShare(e, c.Selections); outcome != holdfast.OK {
 		return outcome
 	}
 
@@ -291,7 +291,7 @@ func (m *Machine) addSeatConflictsToResult(e *event, request *seating.Request, o
 	if outcome == holdfast.OK || !e.validSelections(request.Allocation, request.Selections) {
 		return
 	}
-	m.picker.Explain(&e.units, request, outcome)
+	m.explainInShare(e, request, outcome)
 	r := &m.output.result
 	r.Unavailable = append(r.Unavailable, m.picker.Unavailable...)
 	r.Alternatives = append(r.Alternatives, m.picker.Alternatives...)

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"cmp"
-	"iter"
 	"maps"
 	"slices"
 
@@ -54,16 +53,50 @@ func isDescribed(spec *eventspec.Spec, removed map[eventspec.SeatLocation]int, a
 	return removed[at] == 0
 }
 
-// describedSeats yields the seats that the organizer's description still has, numbered by a layout of spec.
-func describedSeats(spec *eventspec.Spec, layout *eventspec.Layout) iter.Seq2[holdfast.SeatIndex, seatKey] {
-	return func(yield func(holdfast.SeatIndex, seatKey) bool) {
-		removed := spec.RemovedUnits()
-		for unit := range holdfast.SeatIndex(spec.Units()) {
-			if at, _ := layout.SeatLocation(unit); isDescribed(spec, removed, at) && !yield(unit, keyAt(spec, at)) {
-				return
+// rowKey identifies a row, or a section of general admission, across descriptions.
+type rowKey struct{ section, row string }
+
+func (k seatKey) row() rowKey { return rowKey{k.Section, k.Row} }
+
+func rowAt(spec *eventspec.Spec, at eventspec.SeatLocation) rowKey {
+	section := &spec.Sections[at.Section]
+	if section.General() {
+		return rowKey{section: section.Name}
+	}
+	return rowKey{section.Name, section.Rows[at.Row].Label}
+}
+
+// describedSeat is a seat with its number in some layout.
+type describedSeat struct {
+	unit holdfast.SeatIndex
+	key  seatKey
+}
+
+// describedSeats returns those of the wanted seats that the organizer's description still has, in the order of a layout
+// of spec. The other seats of the hall cost no time.
+func describedSeats[V any](spec *eventspec.Spec, layout *eventspec.Layout, wanted map[seatKey]V) []describedSeat {
+	byRow := map[rowKey][]seatKey{}
+	for key := range wanted {
+		byRow[key.row()] = append(byRow[key.row()], key)
+	}
+	removed := spec.RemovedUnits()
+	found := make([]describedSeat, 0, len(wanted))
+	for r := range layout.Ranges() {
+		section := &spec.Sections[r.At.Section]
+		for _, key := range byRow[rowAt(spec, r.At)] {
+			at := r.At
+			at.Seat = key.Place
+			exists := section.General() && at.Seat >= r.At.Seat && at.Seat-r.At.Seat < r.Count
+			if !section.General() {
+				at.Seat, exists = section.Rows[at.Row].FindSeat(key.Number)
+			}
+			if exists && isDescribed(spec, removed, at) {
+				found = append(found, describedSeat{r.First + holdfast.SeatIndex(at.Seat-r.At.Seat), key})
 			}
 		}
 	}
+	slices.SortFunc(found, func(a, b describedSeat) int { return cmp.Compare(a.unit, b.unit) })
+	return found
 }
 
 func (l *eventLife) allocationsBySeat() map[seatKey]string {
@@ -124,10 +157,8 @@ func (m *Machine) allocate(e *event, c *command.Allocate) holdfast.Outcome {
 	// keepAllocated numbers the seats in the same way, and so writes the same spans when the old file is applied.
 	fresh := e.spec.FreshLayout()
 	allocationOf := fresh.Allocations(e.spec)
-	for unit, key := range describedSeats(e.spec, fresh) {
-		if moved[key] {
-			allocationOf[unit] = to
-		}
+	for _, seat := range describedSeats(e.spec, fresh, moved) {
+		allocationOf[seat.unit] = to
 	}
 	next := fresh.WithAllocations(allocationOf)
 	if r := refusalOf(holdfast.EventInvalid, next.Validate()); r != nil {
@@ -170,10 +201,11 @@ func (e *event) keepAllocated(next *eventspec.Spec, fromScratch bool) (plan kept
 	}
 	allocationOf := fresh.Allocations(next)
 	plan.toBlock = map[seatKey]bool{}
-	for unit, key := range describedSeats(next, fresh) {
-		name, remembered := names[key]
-		switch index := indexes[name]; {
-		case !remembered, index != holdfast.Public && allocationOf[unit] == index:
+	for _, seat := range describedSeats(next, fresh, names) {
+		unit := seat.unit
+		key := seat.key
+		switch index := indexes[names[key]]; {
+		case index != holdfast.Public && allocationOf[unit] == index:
 		case allocationOf[unit] != holdfast.Public || fresh.IsExtra(unit):
 			delete(names, key)
 		case index == holdfast.Public:
@@ -203,19 +235,17 @@ func (e *event) allocatedAfter(next *eventspec.Spec, fresh *eventspec.Layout, fr
 	}
 	layout := e.units.Layout(e.spec)
 	names := e.life.allocationsBySeat()
-	followed := map[seatKey]string{}
+	followed := make(map[seatKey]string, len(names))
 	renumbering := layout.Renumber(next, fromScratch)
-	for unit, key := range describedSeats(e.spec, layout) {
-		if name, remembered := names[key]; remembered {
-			at, _ := layout.SeatLocation(unit)
-			to, kept := renumbering.Unit(unit)
-			if fromScratch {
-				at, _ = fresh.SeatLocation(to)
-			}
-			if kept && hasLocation(next, at) {
-				delete(names, key)
-				followed[keyAt(next, at)] = name
-			}
+	for _, seat := range describedSeats(e.spec, layout, names) {
+		at, _ := layout.SeatLocation(seat.unit)
+		to, kept := renumbering.Unit(seat.unit)
+		if fromScratch {
+			at, _ = fresh.SeatLocation(to)
+		}
+		if kept && hasLocation(next, at) {
+			followed[keyAt(next, at)] = names[seat.key]
+			delete(names, seat.key)
 		}
 	}
 	maps.Copy(names, followed)
@@ -267,8 +297,17 @@ func (m *Machine) blockKeptOff(e *event, old *eventspec.Spec, toBlock map[seatKe
 		grown[section.Name] -= int(section.Capacity)
 	}
 	layout := e.units.Layout(e.spec)
-	for unit := holdfast.SeatIndex(e.units.Len()); unit > 0; {
-		unit--
+	rows := map[rowKey]bool{}
+	for _, key := range slices.AppendSeq(slices.Clone(e.life.RemovedBlocks), maps.Keys(toBlock)) {
+		rows[key.row()] = true
+	}
+	var units []holdfast.SeatIndex
+	for r := range layout.Ranges() {
+		if rows[rowAt(e.spec, r.At)] {
+			units = r.AppendTo(units)
+		}
+	}
+	for _, unit := range slices.Backward(units) {
 		if e.units.State(unit) != holdfast.Free {
 			continue
 		}

@@ -95,6 +95,7 @@ type Machine struct {
 	paymentByAttempt           container.Index // by hold and attempt number
 	effectByID                 container.Index
 	promoByCode                container.Index       // by event and promotion code
+	orderByTransfer            container.Index       // by the id of a transfer; several orders can have used an id
 	personByHold               container.Index       // the personal data of a hold or order
 	resales                    map[resaleSeat]uint32 // the order that has returned a seat, and waits for its refund
 
@@ -129,6 +130,8 @@ type Machine struct {
 	closedLongAgo bool        // the current command is refused without its handler: see refuseIfOffloaded
 
 	changeBeforeEntry uint64 // the highest change number of an order before the current entry
+
+	searches, explanations searchShares // of the current entry
 
 	// Scratch memory, reused between commands.
 	toPrefetch          prefetchList // records to load into the CPU cache for the next commands

@@ -65,7 +65,7 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 	if slot != 0 && m.state.holds.At(slot).State == holdfast.HoldSold {
 		m.eraseBuyersHash(m.state.holds.At(slot).Order)
 	} else if c.Hold.IsTransfer() && c.Hold.Event() == e.id {
-		m.eraseFriendsHash(e, holdfast.TransferID(c.Hold))
+		m.eraseFriendsHash(holdfast.TransferID(c.Hold))
 	}
 	return holdfast.OK
 }
@@ -85,17 +85,20 @@ func (m *Machine) eraseBuyersHash(order uint32) {
 }
 
 // eraseFriendsHash is eraseBuyersHash for a transfer.
-func (m *Machine) eraseFriendsHash(e *event, id holdfast.TransferID) {
+func (m *Machine) eraseFriendsHash(id holdfast.TransferID) {
 	s := &m.state
 	hasHash := func(x *transferRecord) bool { return x.ID == id && x.MailHash != holdfast.MailHash{} }
-	for order, o := range s.ordersOf(e) {
-		if o.Details == 0 {
-			continue
-		}
-		if slot := s.findTransfer(s.orderDetails.At(o.Details), hasHash); slot != 0 {
-			s.changeAddresses(order, func() { s.transfers.Edit(slot).MailHash = holdfast.MailHash{} })
+	var transfer uint32
+	hasTransfer := func(order uint32) bool {
+		transfer = s.findTransfer(s.orderDetails.At(s.orders.At(order).Details), hasHash)
+		return transfer != 0
+	}
+	for {
+		order := m.orderByTransfer.Find(container.HashID(m.hashSeed, id), hasTransfer)
+		if order == 0 {
 			return
 		}
+		s.changeAddresses(order, func() { s.transfers.Edit(transfer).MailHash = holdfast.MailHash{} })
 	}
 }
 

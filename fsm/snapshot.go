@@ -422,6 +422,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	}
 	m.rebuildPaymentIndexes()
 	m.linkPersons()
+	m.indexTransfers()
 	m.indexResales()
 	m.state.accessCodes.Rebuild()
 	for id := range m.state.accessCodes.Holds() {

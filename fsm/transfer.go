@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/container"
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
@@ -56,6 +57,20 @@ func (s *state) transfersOf(details *orderDetails) (all []*transferRecord) {
 func (s *state) appendTransfer(details *orderDetails, x transferRecord) {
 	x.Older = details.NewestTransfer
 	details.NewestTransfer = s.transfers.Add(x)
+}
+
+// indexTransfers recomputes Machine.orderByTransfer.
+func (m *Machine) indexTransfers() {
+	s := &m.state
+	m.orderByTransfer = container.NewIndex(s.transfers.Len(), nil)
+	for slot, o := range s.orders.All() {
+		if o.Details == 0 {
+			continue
+		}
+		for _, x := range s.transfersOf(s.orderDetails.At(o.Details)) {
+			m.orderByTransfer.Add(container.HashID(m.hashSeed, x.ID), slot)
+		}
+	}
 }
 
 // passedOn returns the tickets of an order that others hold.
@@ -182,6 +197,7 @@ func (m *Machine) offerTicket(c *command.OfferTicket) holdfast.Outcome {
 		x.Person = m.setPerson(c.Transfer.Hold(), c.Person)
 	}
 	m.state.changeAddresses(t.order, func() { m.state.appendTransfer(m.editDetails(t.order), x) })
+	m.orderByTransfer.Add(container.HashID(m.hashSeed, x.ID), t.order)
 	m.addHistory(t.order, historyRecord{Kind: holdfast.HistoryOffered, Tickets: 1 << t.index})
 	m.mailFriend(t.order, &x, holdfast.NotificationTransferOffered)
 	return holdfast.OK

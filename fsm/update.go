@@ -84,7 +84,7 @@ func (m *Machine) planUpdate(e *event, written *eventspec.Spec) *update {
 	}
 	same := u.next
 	same.TimeZone.Release = e.spec.TimeZone.Release
-	u.same = eventspec.Equal(same, *e.spec)
+	u.same = isSameDescription(same, *e.spec)
 	if u.same {
 		u.next = same
 		return u
@@ -99,6 +99,15 @@ func (m *Machine) planUpdate(e *event, written *eventspec.Spec) *update {
 	}
 	u.impacts = e.impactsOf(&u.next)
 	return u
+}
+
+// isSameDescription looks at the hall last, because encoding a stadium takes a hundred times as long as the rest.
+func isSameDescription(a, b eventspec.Spec) bool {
+	withoutHall := func(s eventspec.Spec) eventspec.Spec {
+		s.Sections = nil
+		return s
+	}
+	return a.Parts() == b.Parts() && eventspec.Equal(withoutHall(a), withoutHall(b)) && eventspec.Equal(a, b)
 }
 
 // mergeDescription turns u.next from the description as it was written into the one that the event would store.
@@ -120,6 +129,10 @@ func (m *Machine) mergeDescription(e *event, u *update) *explanation {
 	}
 	u.fromScratch = m.isUnused(e) && len(old.RemovedUnits()) == 0
 	if !u.fromScratch {
+		if seats := next.ReshapedSeats(old); seats > eventspec.ReshapedSeatsMax {
+			return conflict("sections", "this removes or reshapes %d seats of an event in use, at most %d: "+
+				"keep them and block them, or create another event", seats, eventspec.ReshapedSeatsMax)
+		}
 		*next = next.MergedInto(old)
 		next.RemovedQuestions = slices.DeleteFunc(old.AllQuestions(), func(q eventspec.Question) bool {
 			return findQuestion(next.Questions, q.Name) != nil

@@ -71,10 +71,12 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	case uint32(c.Count) > m.remainingLimit(e, c.Key.Buyer(), b.Tickets):
 		return holdfast.BuyerOverLimit
 	}
-	picked := m.picker.Pick(&e.units, &seating.Request{Selections: selections, NoOrphans: e.rules.NoOrphans})
+	picked := m.pickInShare(e, &seating.Request{Selections: selections, NoOrphans: e.rules.NoOrphans})
 	switch {
 	case picked == holdfast.OK:
 		return holdfast.WaitlistNotNeeded
+	case picked == holdfast.SearchDeferred:
+		return picked
 	case b.WaitlistSlot == 0 && len(e.waitlist) >= m.limit(holdfast.WaitlistMax):
 		return holdfast.WaitlistFull
 	case picked == holdfast.SearchTooLong: // the entry would end every pass through the waitlist
@@ -209,11 +211,12 @@ func (m *Machine) offerUnits(e *event) {
 	}
 	m.unmetSelections = m.unmetSelections[:0]
 	free := e.units.OnSale()[holdfast.Free]
-	steps := 0
+	withheld := m.searches.withheld(e)
+	steps := withheld
 	for i := 0; i < len(e.waitlist) && free > 0; {
 		entry := *m.state.waitlist.At(e.waitlist[i])
 		if len(m.unmetSelections) == unmetSelectionsMax || steps > seating.StepsMax || e.othersWaitBefore(entry.Position) {
-			return
+			break
 		}
 		steps += 1 + len(m.unmetSelections)/8
 		if m.isUnmet(&entry) {
@@ -238,8 +241,9 @@ func (m *Machine) offerUnits(e *event) {
 		m.makeOffer(e, entry.Buyer, entry.Offer)
 		m.removeFromWaitlist(e, entry.Buyer)
 		free -= uint32(entry.Count)
-		steps = max(steps-offerSteps, 0)
+		steps = max(steps-offerSteps, withheld)
 	}
+	m.searches.add(e, steps-withheld)
 }
 
 // isUnmet reports whether the current pass has already failed to find the entry's seats, or fewer of them.

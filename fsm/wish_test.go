@@ -103,3 +103,43 @@ func TestAPassThroughTheWaitlistIsBounded(t *testing.T) {
 		t.Errorf("the pass has made %d searches in %d steps", n, s.m.plan.steps)
 	}
 }
+
+func TestLongSearchesOfOneOrganizationShareAnEntry(t *testing.T) {
+	s := newSale(t, manySections(4032, 63, 1, 1))
+	other := *s.m.Spec(theEvent)
+	other.Name = "other"
+	other.Organization = "neighbour"
+	const ofNeighbour = theEvent + 1
+	s.must(holdfast.OK, &command.PutEvent{Header: command.Header{Event: ofNeighbour}, Spec: other})
+	s.must(holdfast.OK, &command.SetSale{Header: command.Header{Event: ofNeighbour}, State: holdfast.SaleOpen})
+
+	deferred := wishFor(64, false, 100)
+	neighbours := wishFor(64, false, 100)
+	neighbours.Event = ofNeighbour
+	var outcomes []holdfast.Outcome
+	for _, r := range s.entry(0, wishFor(64, false, 100), deferred, neighbours, wantSeats(2, 0)) {
+		outcomes = append(outcomes, r.Outcome)
+	}
+	equalAll(t, "outcomes", outcomes, holdfast.SearchTooLong, holdfast.SearchDeferred, holdfast.SearchTooLong, holdfast.OK)
+	if repeated := s.must(holdfast.SearchTooLong, deferred); repeated.Repeated {
+		t.Error("the shard has remembered a deferred search")
+	}
+}
+
+func TestAnUpdateReshapesOnlySoManySeats(t *testing.T) {
+	const rowSeats = eventspec.RowSeatsMax
+	const mostRows = eventspec.ReshapedSeatsMax / rowSeats
+	s := newSale(t, manySections(1, 1, mostRows+2, rowSeats))
+	whole := *s.m.Spec(theEvent)
+	keep := func(want holdfast.Outcome, rows int) {
+		t.Helper()
+		next := whole
+		next.Sections = []eventspec.Section{whole.Sections[0]}
+		next.Sections[0].Rows = next.Sections[0].Rows[:rows]
+		s.must(want, &command.PutEvent{ExpectedVersion: s.m.event(theEvent).version, Spec: next})
+	}
+	keep(holdfast.EventConflict, 1)
+	keep(holdfast.OK, 2)
+	keep(holdfast.EventConflict, 1) // rows that were removed before count too
+	keep(holdfast.OK, mostRows+2)
+}

@@ -116,17 +116,6 @@ func (r *reading) plan(c *query.Call, q query.PlanRequest) (p view.Plan, err err
 	return p, nil
 }
 
-func (r *reading) wishChoices(c *query.Call, q query.WishChoicesRequest) (choices []holdfast.WishChoice, err error) {
-	found := false
-	r.at, err = r.node.ReadAlone(r.ctx, c.Shard, c.Stale, func(m *fsm.Machine) {
-		choices, found = m.WishChoices(c.Event, &q)
-	})
-	if err != nil || !found {
-		return nil, cmp.Or(err, query.NotFound("event", c.Event))
-	}
-	return choices, nil
-}
-
 // sales computes an event's sales figures, at the same log index at which it reads the event and its queue.
 func (r *reading) sales(c *query.Call, _ query.None) (s view.Sales, err error) {
 	var state *fsm.StateView

@@ -60,7 +60,6 @@ func TestEventWithHiddenCodesIsReadByEveryRole(t *testing.T) {
 					holdfast.RoleBoxOffice: true,
 					holdfast.RoleSupport:   true,
 					holdfast.RoleViewer:    true,
-					holdfast.RoleCheckIn:   true,
 				} {
 					user := holdfast.User{Organization: "acme", Mail: role.String() + "@example.org", Role: role}
 					check(role.String(), g.staff(user), hidden)

@@ -380,7 +380,8 @@ type meters struct {
 }
 
 type meter struct {
-	changing chan struct{} // a semaphore: full while a change that uses a quota is on its way
+	changing  chan struct{} // a semaphore: full while a change that uses a quota is on its way
+	searching chan struct{} // a semaphore: see meter.inTurn
 	// A leaky bucket: each command adds to level, which was last computed at the time at, and drains at the allowed rate.
 	level float64
 	at    time.Time
@@ -397,7 +398,7 @@ func (all *meters) of(name string) *meter {
 		all.byName = map[string]*meter{}
 	}
 	if all.byName[name] == nil {
-		all.byName[name] = &meter{changing: make(chan struct{}, 1)}
+		all.byName[name] = &meter{changing: make(chan struct{}, 1), searching: make(chan struct{}, 1)}
 	}
 	return all.byName[name]
 }

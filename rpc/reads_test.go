@@ -133,7 +133,10 @@ func TestEveryRoleTriesEveryRead(t *testing.T) {
 			hasRole := func(row permission.Row) bool { return slices.Contains(row.UserRoles, r.String()) }
 			try(g.asUser(frontend, "acme", r), conn, r.String(), hasRole)
 			try(g.asUser(frontend, "other", r), conn, "another organization's "+r.String(),
-				func(row permission.Row) bool { return hasRole(row) && query.Named(row.Name).Is(query.OfDirectory) })
+				func(row permission.Row) bool {
+					// These reads answer for the user's own organization; package isolation checks what they show.
+					return hasRole(row) && query.Named(row.Name).Is(query.OfDirectory|query.OfOrganization)
+				})
 		}
 	})
 }

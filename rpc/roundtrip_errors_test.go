@@ -27,7 +27,7 @@ func testRefusals(t *testing.T, w *wire) {
 		Decided decided
 	}
 	for _, outcome := range holdfast.Outcomes() {
-		if outcome == holdfast.OK || outcome == holdfast.EventOffloaded { // the client repeats the command
+		if outcome == holdfast.OK || isRepeatedByTheClient(outcome) {
 			continue
 		}
 		f := &filler{}

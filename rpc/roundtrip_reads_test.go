@@ -49,6 +49,9 @@ func testReads(t *testing.T, w *wire) {
 			if q, ok := request.Interface().(*query.PeriodRequest); ok {
 				q.Period = "2027-03"
 			}
+			if q, ok := request.Interface().(*holdfast.EventFilter); ok {
+				keepOneOrder(q)
+			}
 			most = max(most, f.bools)
 			w.seen.note(answer)
 
@@ -62,6 +65,22 @@ func testReads(t *testing.T, w *wire) {
 			expect(answer.Elem(), from)
 			compare(t, "answer of "+read.Name, decoded, answer)
 		}
+	}
+}
+
+// keepOneOrder leaves a filter one of the orders that exclude each other.
+func keepOneOrder(f *holdfast.EventFilter) {
+	switch {
+	case f.ByDate:
+		f.OffloadedFromMs = 0
+		f.NewestFirst = false
+		f.After = 0
+	case f.NewestFirst:
+		f.FromMs = 0
+		f.OffloadedFromMs = 0
+	default:
+		f.FromMs = 0
+		f.After = 0
 	}
 }
 

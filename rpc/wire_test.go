@@ -201,9 +201,13 @@ type decided struct {
 	LogPosition holdfast.LogPosition
 }
 
+func isRepeatedByTheClient(o holdfast.Outcome) bool {
+	return o == holdfast.EventOffloaded || o == holdfast.SearchDeferred
+}
+
 // possible changes a generated result into one that a shard can give.
 func possible(r *command.Result) {
-	if r.Outcome == holdfast.EventOffloaded { // the client would repeat the command
+	if isRepeatedByTheClient(r.Outcome) {
 		r.Outcome = holdfast.EventUnknown
 	}
 	for i := range r.Tickets { // those of a bill have been at no door, and with no friend

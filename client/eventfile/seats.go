@@ -265,11 +265,14 @@ func formatSections(s *eventspec.Spec) (out []Section) {
 }
 
 func formatRows(s *eventspec.Spec, sec *eventspec.Section) (rows Rows) {
+	var labels []string // of the rows from here on that are the same apart from their labels
 	for from := 0; from < len(sec.Rows); {
 		first := &sec.Rows[from]
-		labels := []string{first.Label}
-		for i := from + 1; i < len(sec.Rows) && sameExceptLabel(first, &sec.Rows[i]); i++ {
-			labels = append(labels, sec.Rows[i].Label)
+		if len(labels) == 0 {
+			labels = []string{first.Label}
+			for i := from + 1; i < len(sec.Rows) && sameExceptLabel(first, &sec.Rows[i]); i++ {
+				labels = append(labels, sec.Rows[i].Label)
+			}
 		}
 		out := formatRow(s, first)
 		n, text := leadingLabelRange(labels)
@@ -279,7 +282,8 @@ func formatRows(s *eventspec.Spec, sec *eventspec.Section) (rows Rows) {
 			out.Row = first.Label
 		}
 		rows = append(rows, out)
-		from = from + n
+		from += n
+		labels = labels[n:]
 	}
 	return rows
 }

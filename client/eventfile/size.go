@@ -73,11 +73,5 @@ func ParseBytes(text []byte) int64 {
 // DescribeBytes estimates the memory that File.Describe needs for an event, with formatting or building the result.
 func DescribeBytes(spec *eventspec.Spec) int64 {
 	const valuesPerPart = 4
-	parts := len(spec.Sections)
-	for i := range spec.Sections {
-		for _, row := range spec.Sections[i].Rows {
-			parts += 1 + len(row.Runs)
-		}
-	}
-	return int64(min(parts*valuesPerPart, valuesMax/2)) * bytesPerValue
+	return int64(min(spec.Parts()*valuesPerPart, valuesMax/2)) * bytesPerValue
 }

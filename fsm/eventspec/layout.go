@@ -1,6 +1,7 @@
 package eventspec
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -102,7 +103,33 @@ func (l *Layout) SeatLocation(seat holdfast.SeatIndex) (SeatLocation, bool) {
 	return SeatLocation{r.section, r.row, r.place + uint32(seat-r.first)}, true
 }
 
-// Unit returns the seat index for a location, or false if there is no such seat.
+// SeatRange is a range of consecutive seat indexes: one row, or standing places that were added together.
+type SeatRange struct {
+	First holdfast.SeatIndex
+	Count uint32
+	At    SeatLocation // of the first seat
+}
+
+// Ranges yields all seats, by rising index.
+func (l *Layout) Ranges() iter.Seq[SeatRange] {
+	return func(yield func(SeatRange) bool) {
+		for _, r := range l.ranges {
+			if !yield(SeatRange{r.first, r.count, SeatLocation{r.section, r.row, r.place}}) {
+				return
+			}
+		}
+	}
+}
+
+// AppendTo appends the indexes of the range.
+func (r SeatRange) AppendTo(seats []holdfast.SeatIndex) []holdfast.SeatIndex {
+	for i := range holdfast.SeatIndex(r.Count) {
+		seats = append(seats, r.First+i)
+	}
+	return seats
+}
+
+// Unit returns the seat index for a location, or false if there is no such seat. It looks at each row of the hall.
 func (l *Layout) Unit(p SeatLocation) (holdfast.SeatIndex, bool) {
 	for i := range l.ranges {
 		r := &l.ranges[i]

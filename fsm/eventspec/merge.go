@@ -24,10 +24,11 @@ func (s Spec) MergedInto(old *Spec) Spec {
 	out.Removed = nil
 	sections := make([]holdfast.SectionIndex, len(s.Sections)) // for each section of s, its index in the result
 	seats := make([]map[int][]SeatLocation, len(s.Sections))   // for each seat of s, its location in the result
+	written := indexByName(s.Sections)
 	for i := range holdfast.SectionIndex(len(old.Sections)) {
 		before := &old.Sections[i]
 		after := Section{Name: before.Name, Tier: before.Tier}
-		at := indexOf(s.Sections, before.Name)
+		at := written.of(before.Name)
 		if at >= 0 {
 			after = s.Sections[at]
 			sections[at] = i
@@ -48,8 +49,9 @@ func (s Spec) MergedInto(old *Spec) Spec {
 		}
 		out.Sections = append(out.Sections, after)
 	}
+	stored := indexByName(old.Sections)
 	for at := range s.Sections {
-		if indexOf(old.Sections, s.Sections[at].Name) < 0 {
+		if stored.of(s.Sections[at].Name) < 0 {
 			sections[at] = holdfast.SectionIndex(len(out.Sections))
 			out.Sections = append(out.Sections, s.Sections[at])
 		}
@@ -62,6 +64,54 @@ func (s Spec) MergedInto(old *Spec) Spec {
 		return SeatLocation{section, at.Row, at.Seat}, true
 	})
 	return out
+}
+
+// ReshapedSeatsMax limits Spec.ReshapedSeats, and with it the time for which an update stops a shard.
+const ReshapedSeatsMax = 1 << 15
+
+// ReshapedSeats counts the seats that MergedInto and the shard must handle one by one: those of rows that are removed or
+// have changed their length, now or earlier, and the standing places that this update removes or brings back.
+func (s *Spec) ReshapedSeats(old *Spec) (seats int) {
+	removedPlaces := map[holdfast.SectionIndex]int{}
+	for _, r := range old.Removed {
+		if old.Sections[r.Section].General() {
+			removedPlaces[r.Section] = int(r.Units)
+		} else {
+			seats += int(r.Units)
+		}
+	}
+	written := indexByName(s.Sections)
+	reshaped := 0
+	for i := range holdfast.SectionIndex(len(old.Sections)) {
+		before := &old.Sections[i]
+		var after Section
+		if at := written.of(before.Name); at >= 0 {
+			after = s.Sections[at]
+		}
+		change := max(int(before.Capacity)-int(after.Capacity), 0) - removedPlaces[i]
+		reshaped += max(change, -change) + reshapedInRows(before.Rows, after.Rows)
+	}
+	return max(seats, reshaped)
+}
+
+func reshapedInRows(old, written []Row) (seats int) {
+	var byLabel nameIndex // made only if the rows have moved
+	for j := range old {
+		at := j
+		if j >= len(written) || written[j].Label != old[j].Label {
+			if byLabel == nil {
+				byLabel = indexByName(written)
+			}
+			at = byLabel.of(old[j].Label)
+		}
+		switch {
+		case at < 0:
+			seats += int(old[j].Seats)
+		case len(old[j].Placements) > 0 || written[at].Seats != old[j].Seats:
+			seats += int(max(old[j].Seats, written[at].Seats))
+		}
+	}
+	return seats
 }
 
 // mergeRows updates a section's stored rows (old) to match the rows in the organizer's file (written), and adds dropped
@@ -402,4 +452,36 @@ func matchingIndex[T named](from, to []T, i int, alike func(a, b T) bool) int {
 		return i
 	}
 	return at
+}
+
+// nameIndex is indexOf for long lists.
+type nameIndex map[string]int
+
+func indexByName[T named](list []T) nameIndex {
+	index := make(nameIndex, len(list))
+	for i := len(list) - 1; i >= 0; i-- {
+		index[list[i].name()] = i
+	}
+	return index
+}
+
+func (x nameIndex) of(name string) int {
+	if i, ok := x[name]; ok {
+		return i
+	}
+	return -1
+}
+
+// matchingIndexes returns matchingIndex for each element of from, in linear time.
+func matchingIndexes[T named](from, to []T, alike func(a, b T) bool) []int {
+	oldNames := indexByName(from)
+	newNames := indexByName(to)
+	indexes := make([]int, len(from))
+	for i := range from {
+		indexes[i] = newNames.of(from[i].name())
+		if indexes[i] < 0 && i < len(to) && oldNames.of(to[i].name()) < 0 && alike(from[i], to[i]) {
+			indexes[i] = i
+		}
+	}
+	return indexes
 }

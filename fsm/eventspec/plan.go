@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -188,12 +189,38 @@ func (row *Row) SeatLabel(position uint32) string {
 
 // FindSeat returns the position of the seat with this label.
 func (row *Row) FindSeat(label string) (position uint32, ok bool) {
-	for position := range uint32(row.Seats) {
-		if row.SeatLabel(position) == label {
+	runs := row.Runs
+	if len(runs) == 0 {
+		runs = []SeatRun{{Seats: row.Seats, First: row.First, Step: 1}}
+	}
+	number := -1 // of the label, after the prefix of the current run
+	for i := range runs {
+		r := &runs[i]
+		if i == 0 || r.Prefix != runs[i-1].Prefix {
+			number = numberAfter(r.Prefix, label)
+		}
+		if r.Step == 0 && label == r.Prefix {
 			return position, true
 		}
+		last := int(r.First) + int(r.Step)*(int(r.Seats)-1)
+		inRange := number >= min(int(r.First), last) && number <= max(int(r.First), last)
+		offset := number - int(r.First)
+		if r.Step != 0 && inRange && offset%int(r.Step) == 0 {
+			return position + uint32(offset/int(r.Step)), true
+		}
+		position += uint32(r.Seats)
 	}
 	return 0, false
+}
+
+// numberAfter returns the number that follows a prefix in a label, written as SeatRun.label writes it, or -1.
+func numberAfter(prefix, label string) int {
+	digits, hasPrefix := strings.CutPrefix(label, prefix)
+	number, err := strconv.Atoi(digits)
+	if !hasPrefix || err != nil || number < 0 || strconv.Itoa(number) != digits {
+		return -1
+	}
+	return number
 }
 
 // SeatList returns all seats of the row.
@@ -219,6 +246,12 @@ func (row *Row) keepsSeats(next *Row) bool {
 	}
 	if len(row.Runs) == 0 && len(next.Runs) == 0 {
 		return row.First == next.First
+	}
+	sameSeats := func(a, b SeatRun) bool {
+		return a.Seats == b.Seats && a.Prefix == b.Prefix && a.First == b.First && a.Step == b.Step && a.Tier == b.Tier
+	}
+	if slices.EqualFunc(row.Runs, next.Runs, sameSeats) {
+		return true
 	}
 	return slices.EqualFunc(row.SeatList(), next.SeatList(), func(a, b Seat) bool {
 		return a.Label == b.Label && a.Tier == b.Tier

@@ -103,3 +103,22 @@ func TestUpdatesKeepSeats(t *testing.T) {
 		}
 	}
 }
+
+func TestFindSeatIsTheInverseOfSeatLabel(t *testing.T) {
+	for _, row := range []Row{
+		{Seats: 5, First: 3},
+		{Seats: 9, Runs: []SeatRun{{Seats: 3, First: 9, Step: -2}, {Seats: 1, Prefix: "A1"}, {Seats: 3, Prefix: "A", First: 2, Step: 1},
+			{Seats: 2, Prefix: "A", First: 10, Step: 5}}},
+	} {
+		for position := range uint32(row.Seats) {
+			if found, ok := row.FindSeat(row.SeatLabel(position)); !ok || found != position {
+				t.Errorf("seat %q is at %d, %v; want %d", row.SeatLabel(position), found, ok, position)
+			}
+		}
+		for _, label := range []string{"", "2", "8", "05", "+5", "-1", "A", "A11", "A20", "B2"} {
+			if found, ok := row.FindSeat(label); ok {
+				t.Errorf("%q is found at %d", label, found)
+			}
+		}
+	}
+}

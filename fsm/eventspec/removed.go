@@ -40,7 +40,13 @@ func (row *Row) Position(seat uint32) (uint32, bool) {
 // RemovedUnits counts the removed seats and standing places by location. Each removed seat has its own entry, with
 // count 1. Standing places are counted in one entry per section, with Row and Seat 0 in the key.
 func (s *Spec) RemovedUnits() map[SeatLocation]int {
-	units := map[SeatLocation]int{}
+	size := 0
+	for _, r := range s.Removed {
+		if !s.Sections[r.Section].General() {
+			size += int(r.Units)
+		}
+	}
+	units := make(map[SeatLocation]int, size)
 	for _, r := range s.Removed {
 		if s.Sections[r.Section].General() {
 			units[SeatLocation{Section: r.Section}] = int(r.Units)

@@ -176,6 +176,17 @@ func (s *Spec) Units() int {
 	return n
 }
 
+// Parts returns the number of sections, rows and runs of seats. The size of the description grows with it.
+func (s *Spec) Parts() int {
+	parts := len(s.Sections)
+	for i := range s.Sections {
+		for j := range s.Sections[i].Rows {
+			parts += 1 + len(s.Sections[i].Rows[j].Runs)
+		}
+	}
+	return parts
+}
+
 // WithDefaults returns the rules with defaults filled in.
 func (r HoldRules) WithDefaults() HoldRules {
 	r.HoldTTLMs = cmp.Or(r.HoldTTLMs, HoldTTLMsDefault)
@@ -273,9 +284,28 @@ func (r *HoldRules) validate() error {
 	return nil
 }
 
+// IrregularSeatsMax limits the seats in rows of several runs. A shard compares their labels one by one whenever it gets the
+// description. The largest stadiums have 130,000 seats.
+const IrregularSeatsMax = 150_000
+
+func (s *Spec) irregularSeats() (seats int) {
+	for i := range s.Sections {
+		for j := range s.Sections[i].Rows {
+			if row := &s.Sections[i].Rows[j]; len(row.Runs) > 1 {
+				seats += int(row.Seats)
+			}
+		}
+	}
+	return seats
+}
+
 func (s *Spec) validateSections() error {
 	if len(s.Sections) == 0 || len(s.Sections) > SectionsMax {
 		return invalid("sections", "%d sections, 1 to %d", len(s.Sections), SectionsMax)
+	}
+	if n := s.irregularSeats(); n > IrregularSeatsMax {
+		return invalid("sections", "%d seats are in rows with aisles, gaps or several kinds of seats, at most %d",
+			n, IrregularSeatsMax)
 	}
 	names := map[string]bool{}
 	rows := 0

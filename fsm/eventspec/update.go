@@ -123,7 +123,10 @@ func (s Spec) relabelled(next *Spec) *Spec {
 // layout.
 func (l *Layout) Allocations(spec *Spec) []holdfast.AllocationIndex {
 	allocationOf := make([]holdfast.AllocationIndex, l.spec.Units())
-	runs := map[[2]int][]indexRange{}
+	if !slices.ContainsFunc(spec.Allocations, func(a Allocation) bool { return len(a.Spans) > 0 }) {
+		return allocationOf
+	}
+	runs := make(map[[2]int][]indexRange, len(l.ranges))
 	for _, r := range l.ranges {
 		at := [2]int{int(r.section), r.row}
 		runs[at] = append(runs[at], r)
@@ -145,8 +148,8 @@ func (l *Layout) Allocations(spec *Spec) []holdfast.AllocationIndex {
 func (l *Layout) WithAllocations(allocationOf []holdfast.AllocationIndex) Spec {
 	next := *l.spec
 	before := l.Allocations(l.spec)
-	spans := map[holdfast.AllocationIndex][]Span{}
-	changed := map[holdfast.AllocationIndex]bool{}
+	var spans [AllocationsMax + 1][]Span
+	var changed [AllocationsMax + 1]bool
 	for _, r := range l.ranges {
 		for i := range r.count {
 			u := uint32(r.first) + i
@@ -179,6 +182,9 @@ func (l *Layout) WithAllocations(allocationOf []holdfast.AllocationIndex) Spec {
 // Reallocated returns the held and sold seats that the updated spec `next` would move to a different allocation (a pool
 // of seats, such as "press"). Allocations are matched by name. `next` must contain every existing seat.
 func (l *Layout) Reallocated(next *Spec, taken func(holdfast.SeatIndex) bool) (units []holdfast.SeatIndex) {
+	if len(l.spec.Allocations)+len(next.Allocations) == 0 {
+		return nil
+	}
 	before := l.Allocations(l.spec)
 	after := l.Allocations(next)
 	for u := range holdfast.SeatIndex(len(before)) {
@@ -196,23 +202,33 @@ type Renumbering struct {
 	from *Layout
 	next *Spec
 
-	removed map[SeatLocation]int                           // seats that the update removes; nil if seats are renumbered
-	to      *Layout                                        // the new layout; set only if seats are renumbered
-	rows    map[SeatLocation]map[string]holdfast.SeatIndex // caches the results of findRow
+	removed map[SeatLocation]int // seats that the update removes; nil if seats are renumbered
+
+	// The rest is used only if seats are renumbered, and is filled as Unit needs it.
+	renumbered bool
+	sections   []int                // for each old section, its index in next, or -1
+	firstUnits []holdfast.SeatIndex // of each section of next
+	rows       map[holdfast.SectionIndex][]renumberedRow
+}
+
+// renumberedRow says where a row of the old spec is in the updated one.
+type renumberedRow struct {
+	row     *Row // nil if the update removes it
+	first   holdfast.SeatIndex
+	same    bool           // its seats keep their labels and positions
+	byLabel map[string]int // the position of each seat; made only if the row is not the same
 }
 
 // Renumber returns a mapping from the indexes in the event's current spec to those in the updated spec `next`. If
 // fromScratch is true, all seats get new indexes, which is allowed while the event is a draft. Otherwise they keep
 // their indexes.
 func (l *Layout) Renumber(next *Spec, fromScratch bool) *Renumbering {
-	r := &Renumbering{from: l, next: next, rows: map[SeatLocation]map[string]holdfast.SeatIndex{}}
+	r := &Renumbering{from: l, next: next, renumbered: fromScratch}
 	if !fromScratch {
 		before := l.spec.RemovedUnits()
 		r.removed = next.RemovedUnits()
 		maps.DeleteFunc(r.removed, func(at SeatLocation, _ int) bool { return before[at] > 0 })
-		return r
 	}
-	r.to = next.FreshLayout()
 	return r
 }
 
@@ -231,49 +247,74 @@ func (s *Spec) FreshLayout() *Layout {
 func (r *Renumbering) Unit(unit holdfast.SeatIndex) (holdfast.SeatIndex, bool) {
 	at, ok := r.from.SeatLocation(unit)
 	old := &r.from.spec.Sections[at.Section]
-	if !ok || r.to == nil {
+	if !ok || !r.renumbered {
 		return unit, ok && (old.General() || r.removed[at] == 0)
 	}
-	key := SeatLocation{Section: at.Section, Row: at.Row}
-	if r.rows[key] == nil {
-		r.rows[key] = r.findRow(key)
+	if r.sections == nil {
+		r.matchSections()
 	}
-	if !old.General() {
-		unit, ok = r.rows[key][old.Rows[at.Row].SeatLabel(at.Seat)]
-		return unit, ok
+	section := r.sections[at.Section]
+	switch {
+	case section < 0 || r.next.Sections[section].General() != old.General():
+		return 0, false
+	case old.General():
+		return r.firstUnits[section] + holdfast.SeatIndex(at.Seat), at.Seat < r.next.Sections[section].Capacity
 	}
-	first, ok := r.rows[key][""]
-	unit = first + holdfast.SeatIndex(at.Seat)
-	there, exists := r.to.SeatLocation(unit)
-	return unit, ok && exists && there.Seat == at.Seat
+	if r.rows[at.Section] == nil {
+		r.rows[at.Section] = matchRows(old.Rows, r.next.Sections[section].Rows, r.firstUnits[section])
+	}
+	return r.rows[at.Section][at.Row].unitOf(&old.Rows[at.Row], at.Seat)
 }
 
-// findRow takes the location of a row in the event's old spec, and returns the new index of each of its seats, by
-// label. For a general-admission section, the map has only the key "", with the index of the first place.
-func (r *Renumbering) findRow(at SeatLocation) map[string]holdfast.SeatIndex {
-	units := map[string]holdfast.SeatIndex{}
-	old := &r.from.spec.Sections[at.Section]
-	section := matchingIndex(r.from.spec.Sections, r.next.Sections, int(at.Section), func(a, b Section) bool {
+func (r *Renumbering) matchSections() {
+	r.sections = matchingIndexes(r.from.spec.Sections, r.next.Sections, func(a, b Section) bool {
 		return len(a.Rows) == len(b.Rows) && a.Capacity == b.Capacity
 	})
-	if section < 0 || r.next.Sections[section].General() != old.General() {
-		return units
-	}
-	first, _ := r.to.Unit(SeatLocation{Section: holdfast.SectionIndex(section)})
-	if old.General() {
-		return map[string]holdfast.SeatIndex{"": first}
-	}
-	rows := r.next.Sections[section].Rows
-	same := matchingIndex(old.Rows, rows, at.Row, func(a, b Row) bool { return a.Seats == b.Seats })
-	for j := 0; same >= 0 && j < len(rows); j++ {
-		if rows[j].Label == rows[same].Label {
-			for i, seat := range rows[j].SeatList() {
-				units[seat.Label] = first + holdfast.SeatIndex(i)
-			}
+	r.rows = map[holdfast.SectionIndex][]renumberedRow{}
+	first := holdfast.SeatIndex(0)
+	for _, section := range r.next.Sections {
+		r.firstUnits = append(r.firstUnits, first)
+		first += holdfast.SeatIndex(section.Capacity)
+		for j := range section.Rows {
+			first += holdfast.SeatIndex(section.Rows[j].Seats)
 		}
-		first += holdfast.SeatIndex(rows[j].Seats)
 	}
-	return units
+}
+
+// matchRows finds the old rows of a section among its next ones, whose seats are numbered from first.
+func matchRows(old, next []Row, first holdfast.SeatIndex) []renumberedRow {
+	firstUnits := make([]holdfast.SeatIndex, len(next))
+	for j := range next {
+		firstUnits[j] = first
+		first += holdfast.SeatIndex(next[j].Seats)
+	}
+	rows := make([]renumberedRow, len(old))
+	for j, at := range matchingIndexes(old, next, func(a, b Row) bool { return a.Seats == b.Seats }) {
+		if at >= 0 {
+			rows[j] = renumberedRow{row: &next[at], first: firstUnits[at], same: old[j].keepsSeats(&next[at])}
+		}
+	}
+	return rows
+}
+
+// unitOf returns the new index of the seat that has a position in the old row, or false if its label is gone.
+func (r *renumberedRow) unitOf(old *Row, position uint32) (holdfast.SeatIndex, bool) {
+	switch {
+	case r.row == nil:
+		return 0, false
+	case r.same:
+		return r.first + holdfast.SeatIndex(position), true
+	case len(r.row.Runs) <= 1:
+		at, found := r.row.FindSeat(old.SeatLabel(position))
+		return r.first + holdfast.SeatIndex(at), found
+	case r.byLabel == nil:
+		r.byLabel = make(map[string]int, r.row.Seats)
+		for i, seat := range r.row.SeatList() {
+			r.byLabel[seat.Label] = i
+		}
+	}
+	at, found := r.byLabel[old.SeatLabel(position)]
+	return r.first + holdfast.SeatIndex(at), found
 }
 
 // Terms translates the indexes in an access code's terms (its phase, price type and so on) to match the event's updated

@@ -189,6 +189,9 @@ const (
 	// SearchTooLong: the search for seats would take more work than one command may. Only a hall with many thousands of
 	// sections, tiers or aisles gets there. A request for one section, or for specific seats, takes less.
 	SearchTooLong Outcome = 194
+	// SearchDeferred: long searches for seats have used up the organization's share of the log entry. The command was not
+	// executed. The Go client repeats it with the same id.
+	SearchDeferred Outcome = 195
 	// SeatOrphaned: the selection would leave a single free seat between taken ones, although other seats are available
 	// that leave no such gap.
 	SeatOrphaned Outcome = 46
@@ -310,9 +313,10 @@ func Outcomes() []Outcome {
 		BeaconInvalid, QueueProofInvalid, QueueEntryUsed, TurnPending, TurnMissed, QueuePaused, SessionsFull,
 		SessionRequired, CodeRequired, CodeInvalid, CodeUsedUp, SelectionInvalid, HoldTooLarge, HoldUnknown,
 		HoldExpired, HoldReleased, HoldNotYours, HoldInPayment, HoldAlreadySold, HoldNotExtendable, BuyerHasHold,
-		BuyerCoolingDown, BuyerOverLimit, WaitlistNotNeeded, WaitlistFull, SearchTooLong, SeatRestricted, SeatSold,
-		SeatInPayment, SeatHeld, NotEnough, SoldOut, WishUnmet, SeatOrphaned, ExtraUnavailable, WheelchairLimit,
-		CompanionAlone, PriceTypeLimit, AttemptStale, AmountMismatch, PaymentReused, PaymentRequired, PaymentsPaused,
+		BuyerCoolingDown, BuyerOverLimit, SearchDeferred, WaitlistNotNeeded, WaitlistFull, SearchTooLong,
+		SeatRestricted, SeatSold, SeatInPayment, SeatHeld, NotEnough, SoldOut, WishUnmet, SeatOrphaned,
+		ExtraUnavailable, WheelchairLimit, CompanionAlone, PriceTypeLimit,
+		AttemptStale, AmountMismatch, PaymentReused, PaymentRequired, PaymentsPaused,
 		AttemptOver, AttemptsExhausted, AmountTooSmall, PromoUnknown, PromoUsedUp, PaymentAccountMismatch, PaymentUnknown,
 		PaymentInUse, InvoiceRefused, OrderUnknown, InvoiceNotOpen, OrderNotPaid, OrderDisputed, DisputeAlreadyWon,
 		SeatNotInOrder, EffectNotFound, RestoreEpochStale, OrderWithoutMail, RefundPending, RefundTooLarge, LedgerFull,
@@ -464,6 +468,8 @@ var outcomeTexts = map[Outcome]outcomeText{
 	SoldOut: {"sold_out", "no matching seats are left; no seats were taken"},
 	SearchTooLong: {"search_too_long",
 		"the hall has too many parts for this search; no seats were taken: choose a section, or seats on the map"},
+	SearchDeferred: {"search_deferred",
+		"the shard is busy with other long searches for this organization; no seats were taken: try again in a moment"},
 	WishUnmet: {"wish_unmet", "no free seats fit the wish; no seats were taken: choose other seats"},
 	SeatOrphaned: {
 		"seat_orphaned",
@@ -645,11 +651,11 @@ func (o Outcome) Is(target error) bool {
 }
 
 // Remembered reports whether the shard stores this outcome in its deduplication table, so that a retry of the command
-// gets the same answer. It stores every outcome, except when the command's id is unusable, the table is full or the
-// event is offloaded, and except EventChanged for a command with outdated indexes.
+// gets the same answer. It stores every outcome, except when the command's id is unusable, the table is full, the
+// event is offloaded or the search is deferred, and except EventChanged for a command with outdated indexes.
 func (o Outcome) Remembered() bool {
 	switch o {
-	case CommandExpired, CommandIDInFuture, CommandReused, DedupTableFull, EventOffloaded:
+	case CommandExpired, CommandIDInFuture, CommandReused, DedupTableFull, EventOffloaded, SearchDeferred:
 		return false
 	}
 	return true

@@ -73,6 +73,7 @@ const pinnedOutcomes = `
 30 buyer_has_hold
 31 buyer_cooling_down
 32 buyer_over_limit
+195 search_deferred
 84 waitlist_not_needed
 85 waitlist_full
 194 search_too_long
@@ -178,7 +179,7 @@ func TestRemembered(t *testing.T) {
 			not = append(not, o.String())
 		}
 	}
-	const want = "command_expired command_id_in_future command_reused dedup_table_full event_offloaded"
+	const want = "command_expired command_id_in_future command_reused dedup_table_full event_offloaded search_deferred"
 	if got := strings.Join(not, " "); got != want {
 		t.Errorf("not remembered: %s", got)
 	}

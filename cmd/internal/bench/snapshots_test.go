@@ -299,5 +299,3 @@ func (r *restartBenchmark) awaitCaughtUp(ctx context.Context, m *localcluster.Pr
 	}
 	return fmt.Errorf("%s did not restart: %w\n%s", m.Name, ctx.Err(), m.LogTail())
 }
-
-func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }

@@ -7,17 +7,18 @@ import (
 	"io"
 	"log/slog"
 	"math"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/resources"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // This file implements "bench worst": it looks for the dearest things that one party can ask for, and measures what they do
-// to another. worsthalls.go builds the halls, worstcommands.go tries commands, and worstrequests.go tries requests.
+// to another. worsthalls.go builds the halls, worstcommands.go and worstchanges.go try commands, and worstrequests.go
+// tries requests.
 
 type worstFlags struct {
 	senders            int
@@ -26,7 +27,11 @@ type worstFlags struct {
 	onlyCommands       bool
 }
 
-const worstSendersMax = 1024
+const (
+	worstSendersMax = 1024
+	// largeEventOrders is the number of orders of the event that is offloaded and moved.
+	largeEventOrders = 50_000
+)
 
 func worstCommand(out *console.Console) *cobra.Command {
 	var f worstFlags
@@ -54,7 +59,7 @@ Exit code 3: --max-command or --max-p99 was missed, or a hold of the other organ
 		},
 	}
 	flags := c.Flags()
-	flags.IntVar(&f.senders, "senders", 16, "number of concurrent senders of a dear request; each waits for its answer")
+	flags.IntVar(&f.senders, "senders", 64, "number of concurrent senders of a dear request; each waits for its answer")
 	flags.DurationVar(&f.duration, "duration", 4*time.Second, "how long each dear request is sent")
 	flags.DurationVar(&f.commandMax, "max-command", 10*time.Millisecond, "fail if a visitor's command takes more CPU time")
 	flags.DurationVar(&f.p99Max, "max-p99", 250*time.Millisecond,
@@ -67,13 +72,14 @@ Exit code 3: --max-command or --max-p99 was missed, or a hold of the other organ
 const (
 	byVisitor      = "visitor"
 	byOrganization = "organization"
+	byCluster      = "cluster" // the nodes themselves, or an operator
 )
 
 // worstReport is the result of "bench worst". Keep its JSON field names stable, because results are compared over time.
 type worstReport struct {
 	Tried    int          `json:"commands_tried"`
 	Commands []cost       `json:"commands"` // the dearest of each kind, with the reads that stop a shard
-	Requests []cost       `json:"requests"`
+	Requests []cost       `json:"requests"` // the dearest of each kind
 	Floods   []floodCosts `json:"floods"`
 }
 
@@ -84,7 +90,7 @@ type cost struct {
 	Hall   string  `json:"hall,omitempty"`
 	Answer string  `json:"answer"`
 	CPUMs  float64 `json:"cpu_ms"`
-	// MemoryMB is what a command has allocated. For a request, it is the peak of the frontend's resident memory.
+	// MemoryMB is what the state machine or, for a request, the frontend has allocated.
 	MemoryMB float64 `json:"memory_mb"`
 }
 
@@ -100,7 +106,7 @@ type floodCosts struct {
 	HoldP99Ms   float64 `json:"hold_p99_ms"`
 }
 
-func inMilliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
+func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
 func megabytes(bytes uint64) float64 { return math.Round(float64(bytes)/1e5) / 10 }
 
@@ -109,18 +115,18 @@ func dearestFirst(a, b cost) int {
 }
 
 func (r worstReport) Table(w io.Writer) {
-	table := func(heading, memory string, costs []cost) {
-		console.Row(w, "BY", heading, "HALL", "ANSWER", "CPU", memory)
+	table := func(heading string, costs []cost) {
+		console.Row(w, "BY", heading, "HALL", "ANSWER", "CPU", "ALLOCATED")
 		for _, c := range costs {
 			console.Row(w, c.By, c.What, c.Hall, c.Answer, fmt.Sprintf("%.1f ms", c.CPUMs), fmt.Sprintf("%.1f MB", c.MemoryMB))
 		}
 	}
-	table(fmt.Sprintf("DEAREST OF %d COMMANDS", r.Tried), "ALLOCATED", r.Commands)
+	table(fmt.Sprintf("DEAREST OF %d COMMANDS", r.Tried), r.Commands)
 	if len(r.Requests) == 0 {
 		return
 	}
 	console.Row(w)
-	table("REQUEST", "FRONTEND", r.Requests)
+	table("DEAREST REQUESTS", r.Requests)
 	console.Row(w)
 	console.Row(w, "BY", "FLOOD OF", "HALL", "SENT", "FRONTEND", "OTHER HOLDS", "FAILED", "HOLD P99")
 	for _, f := range r.Floods {
@@ -132,7 +138,7 @@ func (r worstReport) Table(w io.Writer) {
 // problem says why the run has failed, or returns "".
 func (r *worstReport) problem(f worstFlags) string {
 	for _, c := range r.Commands {
-		if c.By == byVisitor && c.CPUMs > inMilliseconds(f.commandMax) {
+		if c.By == byVisitor && c.CPUMs > milliseconds(f.commandMax) {
 			return fmt.Sprintf("%s takes %.1f ms in %s; --max-command is %v", c.What, c.CPUMs, c.Hall, f.commandMax)
 		}
 	}
@@ -140,7 +146,7 @@ func (r *worstReport) problem(f worstFlags) string {
 		switch {
 		case flood.HoldsFailed > 0 || flood.Holds == 0:
 			return fmt.Sprintf("under %q, %d of %d holds failed", flood.What, flood.HoldsFailed, flood.Holds)
-		case flood.HoldP99Ms > inMilliseconds(f.p99Max):
+		case flood.HoldP99Ms > milliseconds(f.p99Max):
 			return fmt.Sprintf("under %q, the 99th percentile is %.1f ms; --max-p99 is %v",
 				flood.What, flood.HoldP99Ms, f.p99Max)
 		}
@@ -159,6 +165,11 @@ func benchWorst(ctx context.Context, out *console.Console, f worstFlags) error {
 			return err
 		}
 	}
+	out.Progress("commands in the largest hall, and in a full shard")
+	err := cmp.Or(search.tryLargeEvent(largestHall(), largeEventOrders), search.tryFullShard(holdfast.EventsPerShardMax))
+	if err != nil {
+		return err
+	}
 	r.Tried = search.tried
 	r.Commands = search.dearest()
 	if !f.onlyCommands {
@@ -166,7 +177,6 @@ func benchWorst(ctx context.Context, out *console.Console, f worstFlags) error {
 			return err
 		}
 	}
-	slices.SortFunc(r.Requests, dearestFirst)
 	problem := r.problem(f)
 	return out.PrintCheck(r, problem == "", "%s", problem)
 }

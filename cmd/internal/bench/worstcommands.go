@@ -20,8 +20,6 @@ import (
 
 // This file tries commands on a state machine of its own, and keeps the dearest of each kind.
 
-const slowEvent = holdfast.EventID(1)
-
 // commandSearch tries one hall after another. The zero value is ready.
 type commandSearch struct {
 	tried  int
@@ -29,23 +27,30 @@ type commandSearch struct {
 
 	hall    *slowHall
 	machine *fsm.Machine
-	serial  uint64 // of commands and buyers
-	err     error  // the first command that was invalid, or that was needed and refused
+	event   holdfast.EventID // that commands are about
+	serial  uint64           // of commands and buyers
+	err     error            // the first command that was invalid, or that was needed and refused
 }
 
 func (s *commandSearch) dearest() []cost {
 	return slices.SortedFunc(maps.Values(s.byKind), dearestFirst)
 }
 
-func (s *commandSearch) tryHall(h *slowHall) error {
-	runtime.GC()
-	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // the CPU time is that of the process
+// open puts a hall on sale, in a new shard.
+func (s *commandSearch) open(h *slowHall) {
 	s.hall = h
 	s.machine = fsm.New(fsm.Config{Shard: 1})
+	s.event = 1
 	s.need(byOrganization, "create the event", &command.PutEvent{Spec: h.spec})
-	for _, c := range h.opening() {
-		s.need(byOrganization, command.KindOfCommand(c).String(), c)
+	for _, c := range h.blocks() {
+		s.need(byOrganization, "block seats", c)
 	}
+	s.need(byOrganization, "change a draft", s.change(s.repriced()))
+	s.need(byOrganization, "open the sale", &command.SetSale{State: holdfast.SaleOpen})
+}
+
+func (s *commandSearch) tryHall(h *slowHall) error {
+	s.open(h)
 	if s.err != nil {
 		return s.err
 	}
@@ -57,11 +62,12 @@ func (s *commandSearch) tryHall(h *slowHall) error {
 
 // measure runs f, which returns its answer, and keeps the cost if it is the highest of its kind.
 func (s *commandSearch) measure(by, kind, what string, f func() string) (ms float64) {
+	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // the CPU time is that of the whole process
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	began := localcluster.CPUTime(os.Getpid())
 	answer := f()
-	ms = inMilliseconds(localcluster.CPUTime(os.Getpid()) - began)
+	ms = milliseconds(localcluster.CPUTime(os.Getpid()) - began)
 	runtime.ReadMemStats(&after)
 	s.tried++
 	if s.byKind == nil {
@@ -75,17 +81,21 @@ func (s *commandSearch) measure(by, kind, what string, f func() string) (ms floa
 }
 
 // prepare returns the function that applies a command as a log entry of its own.
-func (s *commandSearch) prepare(c command.Command) func() holdfast.Outcome {
+func (s *commandSearch) prepare(by string, c command.Command) func() holdfast.Outcome {
 	s.serial++
 	var random [10]byte
 	binary.BigEndian.PutUint64(random[2:], s.serial)
-	c.Head().Event = slowEvent
+	c.Head().Event = s.event
 	c.Head().ID = holdfast.NewCommandID(s.machine.Clock().Add(time.Second), random)
 	if _, err := command.Decode(command.Encode(c)); err != nil {
 		s.fail(c, err)
 		return func() holdfast.Outcome { return 0 }
 	}
-	entry := command.FinishEntry(command.Append(command.BeginEntry(nil), c), 1, 1, 1)
+	entry := command.Append(command.BeginEntry(nil), c)
+	if by == byOrganization {
+		entry = command.AppendAuthors(entry, []command.AuthorRange{{Author: slowOrganization + "/" + slowOwner}})
+	}
+	entry = command.FinishEntry(entry, 1, 1, 1)
 	return func() holdfast.Outcome {
 		out := command.Output{WantResults: true}
 		s.machine.Apply(s.machine.Index()+1, entry, &out)
@@ -105,7 +115,7 @@ func (s *commandSearch) fail(c command.Command, err error) {
 
 // try measures a command.
 func (s *commandSearch) try(by, kind, what string, c command.Command) (outcome holdfast.Outcome, ms float64) {
-	apply := s.prepare(c)
+	apply := s.prepare(by, c)
 	ms = s.measure(by, kind, what, func() string {
 		outcome = apply()
 		return outcome.String()
@@ -114,8 +124,17 @@ func (s *commandSearch) try(by, kind, what string, c command.Command) (outcome h
 }
 
 // need measures a command that must succeed.
-func (s *commandSearch) need(by, what string, c command.Command) {
-	if outcome, _ := s.try(by, what, what, c); outcome != holdfast.OK {
+func (s *commandSearch) need(by, what string, c command.Command) (ms float64) {
+	outcome, ms := s.try(by, what, what, c)
+	if outcome != holdfast.OK {
+		s.fail(c, outcome)
+	}
+	return ms
+}
+
+// arrange applies a command that must succeed, without measuring it.
+func (s *commandSearch) arrange(by string, c command.Command) {
+	if outcome := s.prepare(by, c)(); outcome != holdfast.OK {
 		s.fail(c, outcome)
 	}
 }
@@ -139,7 +158,7 @@ func (s *commandSearch) tryHold(kind, what string, allocation holdfast.Allocatio
 	}
 	if wish := query.WishChoicesOf(c); wish != nil && outcome.HasChoices() {
 		ms += s.measure(byVisitor, "choices", "choices for "+what, func() string {
-			choices, _ := s.machine.WishChoices(slowEvent, wish)
+			choices, _ := s.machine.WishChoices(s.event, wish)
 			return fmt.Sprint(len(choices), " choices")
 		})
 	}
@@ -198,41 +217,22 @@ func (s *commandSearch) tryWishes(seats string, selection command.SeatSelection)
 func (s *commandSearch) tryWaitlist() {
 	holder := &command.Hold{Buyer: s.newBuyer(), Selections: []command.SeatSelection{{Kind: command.SelectSeats, Count: 1,
 		Seats: []holdfast.SeatIndex{2}}}}
-	if outcome := s.prepare(holder)(); outcome != holdfast.OK {
-		s.fail(holder, outcome)
-	}
+	s.arrange(byVisitor, holder)
 	for i := range holdfast.WaitlistMax {
 		c := &command.JoinWaitlist{WithoutEntry: true, Section: holdfast.SectionIndex(i % 48), Tier: holdfast.AnyTier,
 			Count: 4, Person: []byte{1}}
 		binary.BigEndian.PutUint64(c.Key[:], s.serial)
-		c.Offer = holdfast.NewOfferID(slowEvent, time.UnixMilli(1), [6]byte(c.Key[2:8]))
+		c.Offer = holdfast.NewOfferID(s.event, time.UnixMilli(1), [6]byte(c.Key[2:8]))
 		if i < 8 {
 			c.Section = holdfast.AnySection
 			c.Tier = holdfast.TierIndex(i)
 		}
 		if i < 8 || i == holdfast.WaitlistMax-1 {
 			s.need(byVisitor, "join the waitlist", c)
-		} else if outcome := s.prepare(c)(); outcome != holdfast.OK {
-			s.fail(c, outcome)
+		} else {
+			s.arrange(byVisitor, c)
 		}
 	}
 	s.need(byVisitor, "release, with a full waitlist",
 		&command.Release{Buyer: holder.Buyer, Hold: holdfast.HoldID(holder.ID)})
-}
-
-func (s *commandSearch) tryChanges() {
-	next := s.hall.spec
-	next.Tiers = slices.Clone(next.Tiers)
-	next.Tiers[0].PriceMinor++
-	s.measure(byOrganization, "plan", "plan a new price", func() string {
-		s.machine.Plan(slowEvent, &next)
-		return "ok"
-	})
-	s.try(byOrganization, "change", "change a price", &command.PutEvent{Spec: next})
-	codes := &command.PutCodes{}
-	for range command.CodesPerCommandMax {
-		codes.Codes = append(codes.Codes, holdfast.AccessCode(s.newBuyer()))
-	}
-	s.need(byOrganization, "store codes", codes)
-	s.need(byOrganization, "close the sale", &command.SetSale{State: holdfast.SaleClosed})
 }

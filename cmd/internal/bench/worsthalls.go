@@ -13,6 +13,8 @@ import (
 
 const (
 	slowOrganization = "slow"
+	slowOwner        = "owner@example.org"
+	slowAllocation   = "press"
 	slowTiers        = 63
 	cheapestMinor    = 100
 )
@@ -25,6 +27,7 @@ type slowHall struct {
 	// dearestWish is the wish that has cost the most, with its choices. commandSearch finds it.
 	dearestWish command.SeatSelection
 	dearestMs   float64
+	changeMs    float64 // of a new price
 }
 
 // newSlowHall makes a hall whose tiers get cheaper from the first section to the last, so that a wish with a highest price
@@ -40,6 +43,7 @@ func newSlowHall(name string, sections int, rowsOf func(section int) []eventspec
 		spec.Sections = append(spec.Sections, eventspec.Section{Name: fmt.Sprint("s", i),
 			Tier: eventspec.TierOf(holdfast.TierIndex(i * slowTiers / sections)), Rows: rowsOf(i)})
 	}
+	spec.Allocations = []eventspec.Allocation{{Name: slowAllocation}}
 	return &slowHall{spec: spec}
 }
 
@@ -73,22 +77,74 @@ func slowHalls() []*slowHall {
 	for i := range holdfast.SectionIndex(sections) {
 		spaces.Spans = append(spaces.Spans, eventspec.Span{Section: i, Last: 1})
 	}
-	accessible.spec.Allocations = []eventspec.Allocation{spaces}
+	accessible.spec.Allocations = append([]eventspec.Allocation{spaces}, accessible.spec.Allocations...)
 	accessible.spec.Accessible = eventspec.Accessible{Allocation: 1, SpacesPerOrder: holdfast.UnitsPerHoldMax}
 
 	long := newSlowHall("long-broken-rows", slowTiers, func(int) []eventspec.Row {
-		return plainRows(3, eventspec.RowSeatsMax)
+		return plainRows(2, eventspec.RowSeatsMax)
 	})
-	for seat := 3; seat < long.spec.Units(); seat += 4 {
-		long.blocked = append(long.blocked, holdfast.SeatIndex(seat))
-	}
-	return []*slowHall{tiny, striped, accessible, long}
+	long.blockEvery(4)
+
+	const longSection = 60_000 // rows
+	deep := newSlowHall("one-deep-section", slowTiers, func(section int) []eventspec.Row {
+		if section < slowTiers-1 {
+			return plainRows(1, 2)
+		}
+		return plainRows(longSection, 2)
+	})
+	deep.blockEvery(2)
+
+	aisles := newSlowHall("an-aisle-after-3-seats", slowTiers, func(int) []eventspec.Row {
+		row := eventspec.Row{Label: "1"}
+		for row.Seats+3 <= eventspec.IrregularSeatsMax/slowTiers {
+			row.Runs = append(row.Runs, eventspec.SeatRun{Seats: 3, First: row.Seats + 1, Step: 1, Aisle: row.Seats > 0})
+			row.Seats += 3
+		}
+		return []eventspec.Row{row}
+	})
+	return []*slowHall{tiny, striped, accessible, long, deep, aisles}
 }
 
-// opening returns the commands that block the hall's seats and open its sale.
-func (h *slowHall) opening() (all []command.Command) {
+// largestHall has as many seats as the default quota allows.
+func largestHall() *slowHall {
+	h := newSlowHall("a-million-seats", 100, func(int) []eventspec.Row { return plainRows(250, 40) })
+	h.spec.HoldRules.NoOrphans = false
+	return h
+}
+
+// blockEvery blocks every nth seat, from the fourth.
+func (h *slowHall) blockEvery(n int) {
+	units := h.spec.Units()
+	for seat := 3; seat < units; seat += n {
+		h.blocked = append(h.blocked, holdfast.SeatIndex(seat))
+	}
+}
+
+// blocks returns the commands that block the hall's seats.
+func (h *slowHall) blocks() (all []command.Command) {
 	for seats := range slices.Chunk(h.blocked, holdfast.UnitsPerBlockMax) {
 		all = append(all, &command.Block{Seats: seats})
 	}
-	return append(all, &command.SetSale{State: holdfast.SaleOpen})
+	return all
+}
+
+// withoutLastRows returns the hall without up to this many seats. It keeps the first section, and those of allocations.
+func (h *slowHall) withoutLastRows(seats int) eventspec.Spec {
+	next := h.spec
+	if next.Accessible.Allocation != holdfast.Public {
+		return next
+	}
+	next.Sections = slices.Clone(next.Sections)
+	for len(next.Sections) > 1 {
+		last := &next.Sections[len(next.Sections)-1]
+		seats -= int(last.Rows[len(last.Rows)-1].Seats)
+		if seats < 0 {
+			break
+		}
+		last.Rows = last.Rows[:len(last.Rows)-1]
+		if len(last.Rows) == 0 {
+			next.Sections = next.Sections[:len(next.Sections)-1]
+		}
+	}
+	return next
 }

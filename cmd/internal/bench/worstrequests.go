@@ -9,8 +9,11 @@ import (
 	"image"
 	"image/png"
 	"io"
+	"maps"
 	"net/http"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -25,6 +28,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
@@ -36,7 +40,9 @@ import (
 type dearRequest struct {
 	by, what, hall string
 	send           func(context.Context) string
-	ofShard        bool // it takes a shard's time, which can hurt more than a higher cost in a frontend
+	// shardMs is the time for which its commands stop a shard, if that is known. It can hurt more than time in a frontend.
+	shardMs float64
+	cost    cost // set by worstSite.measure
 }
 
 // worstSite is a running shop with the slow halls, and an event of another organization on each of their shards.
@@ -64,10 +70,15 @@ func (f worstFlags) tryRequests(ctx context.Context, out *console.Console, halls
 			return err
 		}
 		requests = append(s.visitorRequests(halls), requests...)
-		for _, request := range requests {
-			r.Requests = append(r.Requests, s.measure(ctx, request))
+		dearest := map[string]cost{}
+		for i := range requests {
+			s.measure(ctx, &requests[i])
+			if c := requests[i].cost; c.CPUMs >= dearest[c.What].CPUMs {
+				dearest[c.What] = c
+			}
 		}
-		for _, request := range dearestRequests(requests, r.Requests) {
+		r.Requests = slices.SortedFunc(maps.Values(dearest), dearestFirst)
+		for _, request := range dearestRequests(requests) {
 			out.Progress("%d senders: %s %s", f.senders, request.what, request.hall)
 			r.Floods = append(r.Floods, s.flood(ctx, request, f))
 		}
@@ -75,26 +86,28 @@ func (f worstFlags) tryRequests(ctx context.Context, out *console.Console, halls
 	})
 }
 
-// dearestRequests returns the dearest request of a visitor and of an organization, and those that take a shard the longest.
-func dearestRequests(requests []dearRequest, costs []cost) (chosen []dearRequest) {
-	for _, by := range []string{byVisitor, byOrganization} {
-		for _, ofShard := range []bool{true, false} {
-			dearest := -1
-			for i, r := range requests {
-				if r.by == by && r.ofShard == ofShard && (dearest < 0 || costs[i].CPUMs > costs[dearest].CPUMs) {
-					dearest = i
-				}
-			}
-			chosen = append(chosen, requests[dearest])
+// dearestRequests returns, for a visitor and for an organization, the request that stops a shard the longest, and the one
+// that takes the most CPU time. It adds the one that allocates the most.
+func dearestRequests(requests []dearRequest) (chosen []dearRequest) {
+	add := func(among []dearRequest, measure func(dearRequest) float64) {
+		dearest := slices.MaxFunc(among, func(a, b dearRequest) int { return cmp.Compare(measure(a), measure(b)) })
+		if !slices.ContainsFunc(chosen, func(r dearRequest) bool { return r.cost == dearest.cost }) {
+			chosen = append(chosen, dearest)
 		}
 	}
+	for _, by := range []string{byVisitor, byOrganization} {
+		own := slices.DeleteFunc(slices.Clone(requests), func(r dearRequest) bool { return r.by != by })
+		add(own, func(r dearRequest) float64 { return r.shardMs })
+		add(own, func(r dearRequest) float64 { return r.cost.CPUMs })
+	}
+	add(requests, func(r dearRequest) float64 { return r.cost.MemoryMB })
 	return chosen
 }
 
 func (s *worstSite) open(ctx context.Context, c *client.Client, halls []*slowHall) error {
 	put := func(h *slowHall) (holdfast.ShardID, error) {
 		e, err := eventplan.Put(ctx, c, h.spec)
-		for _, cmd := range h.opening() {
+		for _, cmd := range append(h.blocks(), &command.SetSale{State: holdfast.SaleOpen}) {
 			if err == nil {
 				err = conn.Of(c).Send(ctx, e.EventRef, cmd)
 			}
@@ -125,7 +138,7 @@ func (s *worstSite) open(ctx context.Context, c *client.Client, halls []*slowHal
 		}
 	}
 	session, err := s.shop.SignIn(ctx, c,
-		holdfast.User{Organization: slowOrganization, Mail: "owner@example.org", Role: holdfast.RoleOwner})
+		holdfast.User{Organization: slowOrganization, Mail: slowOwner, Role: holdfast.RoleOwner})
 	s.owner = &organizer.Client{URL: s.shop.Addresses[0], Token: session, HTTP: s.http}
 	for _, name := range s.neighbours {
 		err = cmp.Or(err, s.shop.Ready(ctx, name))
@@ -173,12 +186,13 @@ func (s *worstSite) visitorRequests(halls []*slowHall) (all []dearRequest) {
 		w := h.dearestWish
 		wish := &visitor.Wish{Count: int(w.Count), AllowSplit: !w.Adjacent, Wheelchairs: int(w.Wish.Wheelchairs),
 			PriceMaxMinor: w.Wish.PriceMaxMinor}
-		all = append(all, dearRequest{by: byVisitor, what: "the dearest wish", hall: name, ofShard: true,
+		all = append(all, dearRequest{by: byVisitor, what: "the dearest wish", hall: name, shardMs: h.dearestMs,
 			send: func(ctx context.Context) string {
 				_, err := s.hold(ctx, name, visitor.SeatSelection{Wish: wish})
 				return answerOf(err)
 			}})
-		for _, path := range []string{"/e/%s", "/e/%s/seats", "/e/%s/seats?section=0", "/api/v1/events/%s",
+		for _, path := range []string{"/e/%s", "/e/%s/seats", "/e/%s/seats?section=0", "/e/%s/waitlist",
+			"/api/v1/events/%s",
 			"/api/v1/events/%s/map", "/api/v1/events/%s/seats"} {
 			all = append(all, dearRequest{by: byVisitor, what: "GET " + fmt.Sprintf(path, "EVENT"), hall: name,
 				send: func(ctx context.Context) string {
@@ -192,11 +206,34 @@ func (s *worstSite) visitorRequests(halls []*slowHall) (all []dearRequest) {
 
 // ownerRequest returns an operation of the slow halls' owner. It reads a file to its end.
 func ownerRequest[In, Out any](s *worstSite, what, hall string, op organizer.Operation[In, Out], in In) dearRequest {
-	return dearRequest{by: byOrganization, what: what, hall: hall, ofShard: hall != "",
+	return dearRequest{by: byOrganization, what: what, hall: hall,
 		send: func(ctx context.Context) string {
 			out, err := op.Call(ctx, s.owner, in)
 			if file, ok := any(out).(organizer.File); ok && err == nil {
 				err = file.Write(io.Discard)
+			}
+			return answerOf(err)
+		}}
+}
+
+func byParts(a, b *slowHall) int { return cmp.Compare(a.spec.Parts(), b.spec.Parts()) }
+
+// changeRequest gives a hall a new title each time. Its senders take turns, because each needs the latest version.
+func (s *worstSite) changeRequest(h *slowHall, exported organizer.ExportedEvent) dearRequest {
+	var mu sync.Mutex
+	return dearRequest{by: byOrganization, what: "apply a change", hall: h.spec.Name, shardMs: h.changeMs,
+		send: func(ctx context.Context) string {
+			mu.Lock()
+			defer mu.Unlock()
+			if ctx.Err() != nil {
+				return "not sent"
+			}
+			in := organizer.EventUpdate{Version: exported.Version}
+			in.Event = h.spec.Name
+			in.File = strings.Replace(exported.File, "title: ", fmt.Sprintf("title: No. %d ", in.Version), 1)
+			changed, err := organizer.UpdateEvent.Call(ctx, s.owner, in)
+			if err == nil {
+				exported.Version = changed.Version
 			}
 			return answerOf(err)
 		}}
@@ -212,10 +249,16 @@ func (s *worstSite) ownerRequests(ctx context.Context, halls []*slowHall) (all [
 		changed := organizer.EventFile{File: strings.Replace(exported.File, "title: ", "title: New ", 1)}
 		all = append(all,
 			ownerRequest(s, "read the event", event.Event, organizer.GetEvent, event),
-			ownerRequest(s, "export the file", event.Event, organizer.ExportEvent, event),
 			ownerRequest(s, "plan a change", event.Event, organizer.PlanEvent, changed),
+			s.changeRequest(h, exported),
 			ownerRequest(s, "report of sales", event.Event, organizer.GetReport,
 				organizer.ReportRequest{EventRef: event, Report: "sales", Format: "xlsx"}))
+		if h.spec.Parts() == slices.MaxFunc(halls, byParts).spec.Parts() {
+			all = append(all,
+				ownerRequest(s, "export the file", event.Event, organizer.ExportEvent, event),
+				ownerRequest(s, "list the audit log", event.Event, organizer.ListEventAudit,
+					organizer.EventListRequest{EventRef: event}))
+		}
 	}
 	var picture, logo bytes.Buffer
 	encoder := png.Encoder{CompressionLevel: png.BestSpeed}
@@ -263,21 +306,52 @@ func (s *worstSite) watchMemory() (stop func() float64) {
 	}
 }
 
-func (s *worstSite) measure(ctx context.Context, r dearRequest) cost {
+var allocatedMetric = regexp.MustCompile(`(?m)^go_memstats_alloc_bytes_total (\S+)$`)
+
+// allocated returns how many bytes the frontend that gets the requests has ever allocated, or 0 if it does not answer.
+func (s *worstSite) allocated(ctx context.Context) (bytes float64) {
+	text, _ := localcluster.Download(ctx, "http://"+s.shop.Frontends[0].AdminAddress+"/metrics")
+	if match := allocatedMetric.FindSubmatch(text); match != nil {
+		bytes, _ = strconv.ParseFloat(string(match[1]), 64)
+	}
+	return bytes
+}
+
+func (s *worstSite) cpuTime() time.Duration { return localcluster.TotalCPUTime(s.cluster.Processes()) }
+
+// awaitQuiet waits until the site has done what earlier requests have left, such as drawing a changed hall.
+func (s *worstSite) awaitQuiet(ctx context.Context) {
+	const (
+		window  = 100 * time.Millisecond
+		waitMax = 20 * time.Second
+	)
+	for end := time.Now().Add(waitMax); time.Now().Before(end) && ctx.Err() == nil; {
+		before := s.cpuTime()
+		time.Sleep(window)
+		if s.cpuTime()-before < window/8 {
+			return
+		}
+	}
+}
+
+// measure sets the cost of a request.
+func (s *worstSite) measure(ctx context.Context, r *dearRequest) {
 	if r.by == byVisitor { // the first visitor fills caches, which no visitor can empty
 		r.send(ctx)
 	}
-	peak := s.watchMemory()
-	began := localcluster.TotalCPUTime(s.cluster.Processes())
-	answer := r.send(ctx)
-	return cost{By: r.by, What: r.what, Hall: r.hall, Answer: answer,
-		CPUMs: inMilliseconds(localcluster.TotalCPUTime(s.cluster.Processes()) - began), MemoryMB: peak()}
+	s.awaitQuiet(ctx)
+	allocated := s.allocated(ctx)
+	began := s.cpuTime()
+	r.cost = cost{By: r.by, What: r.what, Hall: r.hall, Answer: r.send(ctx)}
+	r.cost.CPUMs = milliseconds(s.cpuTime() - began)
+	r.cost.MemoryMB = megabytes(uint64(max(s.allocated(ctx)-allocated, 0)))
 }
 
 // flood sends a request from all senders, while buyers of the other organization begin a hold every 10 ms. They do not
 // wait for each other, so a pause counts against every hold that it delays.
 func (s *worstSite) flood(ctx context.Context, r dearRequest, f worstFlags) floodCosts {
 	costs := floodCosts{By: r.by, What: r.what, Hall: r.hall}
+	s.awaitQuiet(ctx)
 	peak := s.watchMemory()
 	sending, stop := context.WithCancel(ctx)
 	var senders, buyers sync.WaitGroup

@@ -152,11 +152,14 @@ func (p *changeDatePage) render(req *request, marked []holdfast.SeatIndex) error
 		}
 	}
 	look := p.Date.seatLooks(seats, nil)
-	p.Map = req.newSeatMap(&date.Spec, date.Layout, func(seat holdfast.SeatIndex) seatLook {
+	p.Map, err = req.newSeatMap(&date.Spec, date.Layout, func(seat holdfast.SeatIndex) seatLook {
 		l := look(seat)
 		l.Marked = !l.Disabled && slices.Contains(marked, seat)
 		return l
 	})
+	if err != nil {
+		return err
+	}
 	p.Map.Date = date.Name
 	return req.render("changedate", p)
 }

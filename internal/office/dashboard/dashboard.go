@@ -14,6 +14,7 @@ import (
 	"net/http"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
@@ -246,6 +247,26 @@ func (req *request) party() budget.Party {
 // compute runs f in a turn of the budget. f must call no operation, because that may need a turn too.
 func (req *request) compute(kind budget.Kind, inputBytes int64, f func() error) error {
 	return req.d.Budget.Do(req.Context(), req.party(), kind, inputBytes, f)
+}
+
+// The largest hall that is drawn without a turn of the budget.
+const (
+	quickSeatsMax = 50_000
+	quickPartsMax = 10_000
+)
+
+// draw runs a function that draws a hall. An unusually large one needs a turn, as for compute.
+func (req *request) draw(spec *eventspec.Spec, f func()) error {
+	const bytesPerSeat = 100
+	seats := spec.Units()
+	if seats <= quickSeatsMax && spec.Parts() <= quickPartsMax {
+		f()
+		return nil
+	}
+	return req.compute(budget.Hall, int64(seats)*bytesPerSeat, func() error {
+		f()
+		return nil
+	})
 }
 
 // fit is photo.Fit within the budget.

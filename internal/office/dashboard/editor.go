@@ -104,11 +104,13 @@ func (d *Dashboard) editStep(req *request) error {
 	}
 	switch form.Step {
 	case eventform.Hall:
-		page.Hall = previewHall(form.Spec())
+		if err := req.draw(form.Spec(), func() { page.Hall = previewHall(form.Spec()) }); err != nil {
+			return err
+		}
 	case eventform.Prices:
 		form.Accounts, err = req.paymentAccounts(req.User.Organization)
 	case eventform.Allocations:
-		page.drawAllocations(req)
+		err = page.drawAllocations(req)
 	case eventform.Phases:
 		page.Timeline = timeline(form.Spec())
 	case eventform.Codes:
@@ -167,7 +169,10 @@ func (e *editor) submit(req *request) (saved bool) {
 		return false
 	}
 	if e.Step == eventform.ReplaceHall {
-		e.Hall = previewHall(&file.Spec)
+		if err := req.draw(&file.Spec, func() { e.Hall = previewHall(&file.Spec) }); err != nil {
+			e.Fail("", messageOf(err))
+			return false
+		}
 		e.surprises = slices.Compact(
 			slices.Sorted(slices.Values(append(e.surprises, eventfile.Surprises(&file.Spec)...))))
 	}

@@ -48,7 +48,7 @@ func previewHall(spec *eventspec.Spec) *hallPreview {
 	return p
 }
 
-func (e *editor) drawAllocations(req *request) {
+func (e *editor) drawAllocations(req *request) (err error) {
 	spec := e.Spec()
 	layout := spec.FreshLayout()
 	of := layout.Allocations(spec)
@@ -63,13 +63,14 @@ func (e *editor) drawAllocations(req *request) {
 		}
 		e.Legend = append(e.Legend, legendEntry{classOf(i), a.Name + ": " + count(places[i+1])})
 	}
-	e.Map = req.newSeatMap(spec, layout, func(seat holdfast.SeatIndex) seatLook {
+	e.Map, err = req.newSeatMap(spec, layout, func(seat holdfast.SeatIndex) seatLook {
 		_, marked := slices.BinarySearch(e.Marked, seat)
 		if a := of[seat]; a != holdfast.Public {
 			return seatLook{classOf(int(a) - 1), spec.AllocationName(a), marked, a == spec.Accessible.Allocation}
 		}
 		return seatLook{Marked: marked}
 	})
+	return err
 }
 
 // milestone is a point of the sale's timeline, with what holds from then on. Class is wait, codes, open, gap or show.

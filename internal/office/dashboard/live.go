@@ -52,7 +52,9 @@ func (d *Dashboard) figuresOf(req *request) (*figures, error) {
 		if err != nil {
 			return figuresRead{err: err}, keep, nil
 		}
-		return figuresRead{figures: newFigures(&s)}, keep, nil
+		var read figuresRead
+		err = req.draw(&s.Event.Spec, func() { read.figures = newFigures(&s) })
+		return read, keep, err
 	})
 	return read.figures, cmp.Or(err, read.err)
 }

@@ -57,11 +57,14 @@ func (req *request) renderReseat(refused error) error {
 		}
 	}
 	if req.FormValue("part") == "" && len(page.Movable) > 0 {
-		req.Form.Set("part", strconv.Itoa(partWith(e, page.Movable[0].Seat)))
+		err := req.draw(&e.Spec, func() { req.Form.Set("part", strconv.Itoa(partWith(e, page.Movable[0].Seat))) })
+		if err != nil {
+			return err
+		}
 	}
 	marked, _ := req.markedSeats(e.Layout) // reseat has reported the error
 	look := req.seatLooks(seats, nil)
-	page.Map = req.newSeatMap(&e.Spec, e.Layout, func(seat holdfast.SeatIndex) seatLook {
+	page.Map, err = req.newSeatMap(&e.Spec, e.Layout, func(seat holdfast.SeatIndex) seatLook {
 		l := look(seat)
 		l.Marked = !l.Disabled && slices.Contains(marked, seat)
 		if slices.Contains(o.Seats, seat) {
@@ -70,6 +73,9 @@ func (req *request) renderReseat(refused error) error {
 		}
 		return l
 	})
+	if err != nil {
+		return err
+	}
 	return req.renderStatus(http.StatusOK, "reseat", page)
 }
 

@@ -55,12 +55,15 @@ type hallRow struct {
 // newSeatMap draws the hall, or the part that the request names. It has no Rows if the hall has only standing room.
 func (req *request) newSeatMap(
 	spec *eventspec.Spec, layout *eventspec.Layout, look func(holdfast.SeatIndex) seatLook,
-) *seatMap {
-	plan := floorplan.New(spec, layout)
+) (*seatMap, error) {
+	var plan *floorplan.Plan
+	if err := req.draw(spec, func() { plan = floorplan.New(spec, layout) }); err != nil {
+		return nil, err
+	}
 	m := &seatMap{}
 	parts := splitHall(hallRows(plan))
 	if len(parts) == 0 {
-		return m
+		return m, nil
 	}
 	if part, _ := strconv.Atoi(req.FormValue("part")); part > 0 && part < len(parts) {
 		m.Part = part
@@ -86,7 +89,7 @@ func (req *request) newSeatMap(
 		rows = rows[n:]
 	}
 	m.Box = m.Box.Inset(-seatWidth / 2)
-	return m
+	return m, nil
 }
 
 func (m *seatMap) addSection(rows []hallRow, layout *eventspec.Layout, look func(holdfast.SeatIndex) seatLook) {

@@ -68,7 +68,10 @@ func (req *request) renderSell(refused error) (err error) {
 	if err != nil {
 		return err
 	}
-	page.Map = req.newSeatMap(&req.Event.Spec, req.Event.Layout, req.seatLooks(seats, page.Hold.Seats))
+	page.Map, err = req.newSeatMap(&req.Event.Spec, req.Event.Layout, req.seatLooks(seats, page.Hold.Seats))
+	if err != nil {
+		return err
+	}
 	if id, err := holdfast.ParseOrderID(req.URL.Query().Get("sold")); err == nil {
 		o, err := req.orderOf(id)
 		if err != nil {
@@ -274,10 +277,13 @@ func (req *request) basketRequest(h *holdfast.Hold) (change organizer.BoxOfficeH
 	}
 	// The map decides about its own seats. Standing places, and seats on other parts of the map, stay.
 	onMap := map[holdfast.SeatIndex]bool{}
-	req.newSeatMap(&e.Spec, e.Layout, func(seat holdfast.SeatIndex) seatLook {
+	_, err = req.newSeatMap(&e.Spec, e.Layout, func(seat holdfast.SeatIndex) seatLook {
 		onMap[seat] = true
 		return seatLook{}
 	})
+	if err != nil {
+		return change, err
+	}
 	var seats []holdfast.SeatIndex
 	for _, seat := range append(e.Layout.Tickets(h.Seats), marked...) {
 		name := fmt.Sprint(uint32(seat))

@@ -186,7 +186,11 @@ func ConvertBytes(data []byte) int64 {
 
 // BuildBytes estimates the memory that Build needs.
 func (f *Form) BuildBytes() int64 {
-	return eventfile.DescribeBytes(f.Spec()) + eventfile.ParseBytes(f.Plan) + photo.DecodeBytes(f.Picture)
+	uploads := eventfile.ParseBytes(f.Plan) + photo.DecodeBytes(f.Picture)
+	if f.spec == nil { // the event is new
+		return uploads
+	}
+	return uploads + eventfile.DescribeBytes(f.spec)
 }
 
 // ConvertPlan converts an uploaded seating plan for Form.Plan. The file's name says whether it is CSV, JSON of pretix,

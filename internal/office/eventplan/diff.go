@@ -3,6 +3,8 @@ package eventplan
 import (
 	"fmt"
 	"hash/crc32"
+	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,11 +21,14 @@ type Difference = organizer.Difference
 
 // Diff returns the fields that differ between two versions of an event, in the order in which an event file lists them.
 func Diff(before, after *eventspec.Spec) (changes []Difference, err error) {
-	olds, err := fieldValues(before)
+	was := eventfile.Describe(before)
+	now := eventfile.Describe(after)
+	dropEqualSections(&was, &now)
+	olds, err := fieldValues(&was)
 	if err != nil {
 		return nil, err
 	}
-	news, err := fieldValues(after)
+	news, err := fieldValues(&now)
 	if err != nil {
 		return nil, err
 	}
@@ -43,6 +48,21 @@ func Diff(before, after *eventspec.Spec) (changes []Difference, err error) {
 		}
 	}
 	return append(changes, movedTimes(before, after)...), nil
+}
+
+// dropEqualSections removes the sections that both descriptions have. Listing the fields of a stadium takes seconds.
+func dropEqualSections(a, b *eventfile.Event) {
+	byName := map[string]eventfile.Section{}
+	for _, section := range a.Sections {
+		byName[section.Name] = section
+	}
+	equal := map[string]bool{}
+	for _, section := range b.Sections {
+		equal[section.Name] = reflect.DeepEqual(byName[section.Name], section)
+	}
+	isEqual := func(section eventfile.Section) bool { return equal[section.Name] }
+	a.Sections = slices.DeleteFunc(a.Sections, isEqual)
+	b.Sections = slices.DeleteFunc(b.Sections, isEqual)
 }
 
 // movedTimes returns the fields whose local time is unchanged but now means a different instant, for example because
@@ -69,9 +89,9 @@ func movedTimes(before, after *eventspec.Spec) (changes []Difference) {
 
 // fieldValues lists the path and value of every field of s. It reuses the Difference type, and stores each value in
 // Before.
-func fieldValues(s *eventspec.Spec) (all []Difference, err error) {
+func fieldValues(s *eventfile.Event) (all []Difference, err error) {
 	var doc yaml.Node
-	if err := doc.Encode(eventfile.Describe(s)); err != nil {
+	if err := doc.Encode(s); err != nil {
 		return nil, fmt.Errorf("event file: %w", err)
 	}
 	var walk func(field string, n *yaml.Node)

@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
@@ -22,6 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/auditlog"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 )
 
 func init() {
@@ -44,6 +46,9 @@ func (c *Call) auditPage(cursor string, limit int) (organizer.AuditList, error) 
 		}
 		return fmt.Sprintf("%013d.%05d", lastMs, count)
 	})
+	if needed := describeBytes(records); err == nil && needed > 0 {
+		err = c.takeTurn(budget.File, needed)
+	}
 	var layout *eventspec.Layout
 	if c.Event != nil {
 		layout = c.Event.Layout
@@ -52,8 +57,25 @@ func (c *Call) auditPage(cursor string, limit int) (organizer.AuditList, error) 
 	for i := 0; err == nil && i < len(records); i++ {
 		list.Items[i], err = NewAuditRecord(records[i])
 		list.Items[i].Change = summarizeChange(&list.Items[i], layout)
+		err = cmp.Or(err, c.Err())
 	}
 	return list, err
+}
+
+// describeBytes estimates the memory for showing the descriptions of events in the records. Each is parsed on its own, and
+// then keeps about a tenth of that.
+func describeBytes(records []AuditRecord) int64 {
+	var largest, sum int64
+	for _, r := range records {
+		for _, c := range []command.Command{r.Command, r.Before} {
+			if put, ok := c.(*command.PutEvent); ok {
+				needed := eventfile.DescribeBytes(&put.Spec)
+				largest = max(largest, needed)
+				sum += needed
+			}
+		}
+	}
+	return largest + sum/10
 }
 
 // NewAuditRecord returns the JSON form of an audit record.

@@ -41,3 +41,26 @@ func TestTheBudgetRefusesAPictureByItsHeader(t *testing.T) {
 		t.Errorf("%+v", stats)
 	}
 }
+
+func TestWorkThatGrowsWithTheEventAsksTheBudget(t *testing.T) {
+	s := newShop(t)
+	do(s, organizer.CreateEvent, organizer.EventFile{File: galaFile})
+	s.owner.(*caller).Budget = budget.New(budget.Config{MemoryBytes: 2}) // it has room for nothing
+	gala := organizer.EventRef{Event: "gala"}
+	action := organizer.EventAction{Event: "gala"}
+	for _, x := range []step{
+		stepOf(organizer.CopyShow, organizer.ShowCopy{EventRef: gala}),
+		stepOf(organizer.RepeatDate, organizer.Repetition{EventRef: gala}),
+		stepOf(organizer.PreviewHolderMail, organizer.HolderMail{EventAction: action}),
+		stepOf(organizer.PreviewCancellation, organizer.Cancellation{EventAction: action}),
+		stepOf(organizer.ListAllOrderChanges, organizer.ListRequest{}),
+		stepOf(organizer.ListEventAudit, organizer.EventListRequest{EventRef: gala}),
+		stepOf(organizer.GetAttendance, gala),
+	} {
+		err := s.send(s.owner, x)
+		if e, ok := errors.AsType[*apierror.Error](err); !ok || e.Status != http.StatusRequestEntityTooLarge {
+			t.Errorf("%s: %.200v", x.row.Name, err)
+		}
+	}
+	do(s, organizer.GetEvent, gala)
+}

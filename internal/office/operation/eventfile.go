@@ -25,6 +25,9 @@ import (
 func init() {
 	handle(organizer.PlanEvent, func(c *Call, in *organizer.EventFile) (organizer.Plan, error) {
 		p, err := c.plan(in)
+		if err == nil && p.steps[0].Current.Spec.Parts() > quickPartsMax { // a short file can replace a large hall
+			err = c.takeTurn(budget.File, showBytes(&p.steps[0].Current)+eventfile.DescribeBytes(&p.file.Spec))
+		}
 		if err != nil {
 			return organizer.Plan{}, err
 		}
@@ -54,7 +57,7 @@ func init() {
 			}}, err
 	})
 	handleChange(organizer.PutPicture, func(c *Call, in *organizer.PictureRequest) error {
-		if err := c.takeTurn(budget.Picture, photo.DecodeBytes(in.Data)+eventfile.DescribeBytes(&c.Event.Spec)); err != nil {
+		if err := c.takeTurn(budget.Picture, photo.DecodeBytes(in.Data)+showBytes(c.Event)); err != nil {
 			return err
 		}
 		file, version, err := eventplan.Export(c, c.Client, c.Event)

@@ -12,6 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/budget"
 )
@@ -120,14 +122,80 @@ func (c *Call) returnTurn() {
 	}
 }
 
-// takeTurnFor takes a turn for the operations whose request is small, but whose work grows with the event's description.
-func (c *Call) takeTurnFor(row *organizer.Row) error {
-	switch row {
-	case organizer.ExportEvent.Row, organizer.AllocateSeats.Row, organizer.PublishEvent.Row, organizer.PostponeEvent.Row,
-		organizer.ChangeVenue.Row:
-		return c.takeTurn(budget.File, eventfile.DescribeBytes(&c.Event.Spec))
+// dearRows has the operations whose request is small, but whose work grows with the event: with its description for
+// budget.File, and with its orders, scans or codes for budget.Search. Others ask the budget when they know their input.
+// Pausing, closing and cancelling a sale are not here, because they must work in an emergency.
+var dearRows = map[*organizer.Row]budget.Kind{
+	organizer.ExportEvent.Row:   budget.File,
+	organizer.AllocateSeats.Row: budget.File,
+	organizer.PublishEvent.Row:  budget.File,
+	organizer.PostponeEvent.Row: budget.File,
+	organizer.ChangeVenue.Row:   budget.File,
+	organizer.CopyShow.Row:      budget.File,
+	organizer.RepeatDate.Row:    budget.File,
+	organizer.DeleteEvent.Row:   budget.File,
+	pagedata.File.Row:           budget.File,
+
+	organizer.PreviewPostponement.Row: budget.Search,
+	organizer.PreviewVenueChange.Row:  budget.Search,
+	organizer.PreviewCancellation.Row: budget.Search,
+	organizer.PreviewHolderMail.Row:   budget.Search,
+	organizer.ListAllOrderChanges.Row: budget.Search,
+	organizer.ListEventAudit.Row:      budget.Search,
+	organizer.ListAudit.Row:           budget.Search,
+	organizer.GetOverview.Row:         budget.Search,
+	organizer.GetProgress.Row:         budget.Search,
+	organizer.GetAttendance.Row:       budget.Search,
+	organizer.GetTakings.Row:          budget.Search,
+	organizer.GetDailySales.Row:       budget.Search,
+	organizer.GetDrawRecord.Row:       budget.Search,
+	organizer.ListScans.Row:           budget.Search,
+	organizer.ListCodes.Row:           budget.Search,
+	organizer.CountCodes.Row:          budget.Search,
+}
+
+// admitWork admits the work of an operation that is in dearRows. The caller must call done.
+func (c *Call) admitWork(row *organizer.Row) (done func(), err error) {
+	switch kind, isDear := dearRows[row]; {
+	case !isDear:
+		return func() {}, nil
+	case kind == budget.File:
+		return func() {}, c.takeTurn(kind, showBytes(c.Event))
+	default:
+		return c.begin(kind, 0)
 	}
-	return nil
+}
+
+// showBytes estimates the memory for describing an event, and for holding the other dates of its show.
+func showBytes(e *view.Event) int64 {
+	const datesPerDescription = 8
+	described := eventfile.DescribeBytes(&e.Spec)
+	return described + described*int64(len(e.Dates))/datesPerDescription
+}
+
+// quickPartsMax is the size of the largest hall that is read without a turn: see eventspec.Spec.Parts. Reading it takes
+// about 10 ms.
+const quickPartsMax = 10_000
+
+// readEvent reads the event of a call, in a turn if it was unusually large when it was last read.
+func (a *caller) readEvent(ctx context.Context, row *organizer.Row, name string) (e view.Event, err error) {
+	ref := ParseEventRef(name)
+	if _, isLarge := a.largeEvents.Load(ref); isLarge && !row.Unlimited && len(a.roles) > 0 {
+		done, err := a.Budget.Begin(ctx, budget.Party{Organization: a.roles[0].Organization}, budget.Hall, 0)
+		if err != nil {
+			return e, err
+		}
+		defer done()
+	}
+	e, err = a.event(ctx, row, name)
+	switch {
+	case row.Unlimited:
+	case e.Spec.Parts() > quickPartsMax:
+		a.largeEvents.Store(ref, nil)
+	case err == nil, errors.Is(err, holdfast.NotFound):
+		a.largeEvents.Delete(ref)
+	}
+	return e, err
 }
 
 type byteCounter int64

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -64,6 +65,7 @@ type Service struct {
 	clients       userClients
 	doorLists     cache.Cache[holdfast.EventID, []byte] // compressed
 	scannedEvents Recent[view.Event]
+	largeEvents   sync.Map // has a holdfast.EventRef for each event that needs a turn: see readEvent
 }
 
 // New returns a Service, which the caller must close.
@@ -153,7 +155,7 @@ func (a *caller) Do(ctx context.Context, row *organizer.Row, in, out any) error 
 	c := &Call{Context: ctx, Service: a.Service, Client: a.DataClient}
 	if request, ok := in.(organizer.EventRequest); ok {
 		name := request.EventName()
-		e, err := a.event(ctx, row, name)
+		e, err := a.readEvent(ctx, row, name)
 		if row.TakesShow && (errors.Is(err, holdfast.NotFound) || err == nil && !a.worksFor(e.Spec.Organization)) {
 			if date, showErr := a.firstDateOf(ctx, name); !errors.Is(showErr, holdfast.NotFound) {
 				e = date
@@ -186,9 +188,11 @@ func (a *caller) Do(ctx context.Context, row *organizer.Row, in, out any) error 
 		}
 	}
 	defer c.returnTurn()
-	if err := c.takeTurnFor(row); err != nil {
+	ended, err := c.admitWork(row)
+	if err != nil {
 		return err
 	}
+	defer ended()
 	return c.withSeatLabels(handlers[row](c, in, out))
 }
 

@@ -111,7 +111,7 @@ func (c *Call) NextAction(
 		err, expired = c.inconclusive(result.Results)
 	}
 	if err == nil {
-		err = c.offloaded(result.Results)
+		err = c.deferred(result.Results)
 	}
 	if err == nil {
 		return Action{}
@@ -167,22 +167,25 @@ func (c *Call) inconclusive(results []byte) (err *holdfast.Error, expired bool) 
 	return nil, false
 }
 
-// offloaded returns an error that leads to a retry if a command was refused because its event is not in memory. The
-// leader reloads the event meanwhile.
-func (c *Call) offloaded(results []byte) *holdfast.Error {
-	refused := false
-	kind := holdfast.Unavailable
+// deferred returns an error that leads to a retry if the shard has left a command for later: the leader is reloading its
+// event, or its search for seats must wait for another log entry.
+func (c *Call) deferred(results []byte) (err *holdfast.Error) {
+	executed := false
 	for rest := results; len(rest) > 0; _, rest = SplitResults(rest, 1) {
-		if holdfast.Outcome(rest[2]) == holdfast.EventOffloaded {
-			refused = true
-		} else {
-			kind = holdfast.Unknown // another command of the call was executed
+		switch outcome := holdfast.Outcome(rest[2]); outcome {
+		case holdfast.EventOffloaded:
+			err = &holdfast.Error{Kind: holdfast.Unavailable, Shard: c.Shard,
+				Message: "the event is still being reloaded from disk"}
+		case holdfast.SearchDeferred:
+			err = &holdfast.Error{Kind: holdfast.Overloaded, Shard: c.Shard, Message: outcome.Error()}
+		default:
+			executed = true
 		}
 	}
-	if !refused {
-		return nil
+	if err != nil && executed {
+		err.Kind = holdfast.Unknown
 	}
-	return &holdfast.Error{Kind: kind, Shard: c.Shard, Message: "the event is still being reloaded from disk"}
+	return err
 }
 
 // resultBytesMin is the size of the smallest encoded result: 2 bytes for its length, 1 for its outcome, and 2 for the

@@ -77,16 +77,18 @@ func TestNextAction(t *testing.T) {
 	}{
 		"an answer": {[]TryResult{says(holdfast.SeatSold)}, long, []ActionKind{ActionReturn}, 0},
 		"retry at the hinted leader at once, then later": {[]TryResult{hint, hint, says(holdfast.OK)}, long, []ActionKind{ActionRetry, ActionRetryLater, ActionReturn}, 0},
-		"no time for a delay":                            {[]TryResult{fails(holdfast.Unavailable)}, aMoment, []ActionKind{ActionReturn}, holdfast.Unavailable},
-		"a permanent error":                              {[]TryResult{fails(holdfast.Overloaded), fails(holdfast.Invalid)}, long, []ActionKind{ActionRetryLater, ActionReturn}, holdfast.Invalid},
-		"a permanent error after an unknown try":         {[]TryResult{fails(holdfast.Unknown), fails(holdfast.Invalid)}, long, []ActionKind{ActionRetryLater, ActionReturn}, holdfast.Unknown},
-		"a refusal after an unknown try":                 {[]TryResult{fails(holdfast.Unknown), says(holdfast.SeatHeld)}, long, []ActionKind{ActionRetryLater, ActionReturn}, 0},
-		"expired after an unknown try":                   {[]TryResult{fails(holdfast.Unknown), says(holdfast.CommandExpired)}, long, []ActionKind{ActionRetryLater, ActionReturn}, holdfast.Unknown},
-		"expired, never sent before":                     {[]TryResult{fails(holdfast.Unavailable), says(holdfast.CommandExpired)}, long, []ActionKind{ActionRetryLater, ActionReturn}, 0},
-		"not remembered after an unknown try":            {[]TryResult{fails(holdfast.Unknown), says(holdfast.DedupTableFull), says(holdfast.OK)}, long, []ActionKind{ActionRetryLater, ActionRetryLater, ActionReturn}, 0},
-		"abandoned after it was sent":                    {[]TryResult{gone}, long, []ActionKind{ActionReturn}, holdfast.Unknown},
-		"abandoned before it was sent":                   {[]TryResult{{Err: NotSent(nil, nil), Abandoned: true}}, long, []ActionKind{ActionReturn}, holdfast.Unavailable},
-		"abandoned in the queue after an unknown try":    {[]TryResult{fails(holdfast.Unknown), {Err: NotSent(nil, nil), Abandoned: true}}, long, []ActionKind{ActionRetryLater, ActionReturn}, holdfast.Unknown},
+		"a deferred search":                           {[]TryResult{says(holdfast.SearchDeferred), says(holdfast.OK)}, long, []ActionKind{ActionRetryLater, ActionReturn}, 0},
+		"no time for a deferred search":               {[]TryResult{says(holdfast.SearchDeferred)}, aMoment, []ActionKind{ActionReturn}, holdfast.Overloaded},
+		"no time for a delay":                         {[]TryResult{fails(holdfast.Unavailable)}, aMoment, []ActionKind{ActionReturn}, holdfast.Unavailable},
+		"a permanent error":                           {[]TryResult{fails(holdfast.Overloaded), fails(holdfast.Invalid)}, long, []ActionKind{ActionRetryLater, ActionReturn}, holdfast.Invalid},
+		"a permanent error after an unknown try":      {[]TryResult{fails(holdfast.Unknown), fails(holdfast.Invalid)}, long, []ActionKind{ActionRetryLater, ActionReturn}, holdfast.Unknown},
+		"a refusal after an unknown try":              {[]TryResult{fails(holdfast.Unknown), says(holdfast.SeatHeld)}, long, []ActionKind{ActionRetryLater, ActionReturn}, 0},
+		"expired after an unknown try":                {[]TryResult{fails(holdfast.Unknown), says(holdfast.CommandExpired)}, long, []ActionKind{ActionRetryLater, ActionReturn}, holdfast.Unknown},
+		"expired, never sent before":                  {[]TryResult{fails(holdfast.Unavailable), says(holdfast.CommandExpired)}, long, []ActionKind{ActionRetryLater, ActionReturn}, 0},
+		"not remembered after an unknown try":         {[]TryResult{fails(holdfast.Unknown), says(holdfast.DedupTableFull), says(holdfast.OK)}, long, []ActionKind{ActionRetryLater, ActionRetryLater, ActionReturn}, 0},
+		"abandoned after it was sent":                 {[]TryResult{gone}, long, []ActionKind{ActionReturn}, holdfast.Unknown},
+		"abandoned before it was sent":                {[]TryResult{{Err: NotSent(nil, nil), Abandoned: true}}, long, []ActionKind{ActionReturn}, holdfast.Unavailable},
+		"abandoned in the queue after an unknown try": {[]TryResult{fails(holdfast.Unknown), {Err: NotSent(nil, nil), Abandoned: true}}, long, []ActionKind{ActionRetryLater, ActionReturn}, holdfast.Unknown},
 	} {
 		call := Call{Shard: 1, ID: holdfast.CommandID{7}}
 		id := holdfast.CommandID{7}

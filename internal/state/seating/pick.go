@@ -49,7 +49,7 @@ type Picker struct {
 	Units         []holdfast.SeatIndex // the picked units; specific seats come first
 	Unavailable   []holdfast.SeatIndex // specific seats that were requested but are not available
 	Alternatives  []holdfast.SeatIndex // seats to suggest to the buyer instead
-	StepsUsed     int                  // Request.StepsUsed, plus the steps of the last Pick
+	StepsUsed     int                  // Request.StepsUsed, plus the steps of the last Pick or Explain
 	specificSeats []holdfast.SeatIndex // scratch buffer: the specific seats of the request, sorted
 }
 
@@ -92,7 +92,7 @@ func (p *Picker) Explain(inv *Inventory, req *Request, outcome holdfast.Outcome)
 	p.Units = p.Units[:0]
 	p.Unavailable = p.Unavailable[:0]
 	p.Alternatives = p.Alternatives[:0]
-	inv.steps = 0
+	inv.steps = req.StepsUsed
 	switch outcome {
 	case holdfast.SeatRestricted, holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld:
 		for i := range req.Selections {
@@ -109,12 +109,14 @@ func (p *Picker) Explain(inv *Inventory, req *Request, outcome holdfast.Outcome)
 		}
 	case holdfast.SeatOrphaned:
 		inv.treatAsFree(req.CurrentUnits)
-		if p.pickSpecificSeats(inv, req) != holdfast.OK || !req.NoOrphans || !p.breaksOrphanRule(inv, req) {
+		orphaned := p.pickSpecificSeats(inv, req) == holdfast.OK && req.NoOrphans && p.breaksOrphanRule(inv, req)
+		if !orphaned || inv.outOfSteps() {
 			p.Alternatives = p.Alternatives[:0]
 		}
 		inv.resyncFreeBits(p.Units)
 		inv.resyncFreeBits(req.CurrentUnits)
 	}
+	p.StepsUsed = inv.steps
 }
 
 // treatAsFree temporarily marks a hold's own seats as free in the bitmap, so that a swap can pick them again.

@@ -43,10 +43,11 @@ func (inv *Inventory) PlanRemoval(spec, next *eventspec.Spec) (r Removal) {
 	for key, units := range alreadyRemoved {
 		toRemove[key] -= units
 	}
-	keyOf := inv.Layout(spec).RemovalKey
+	layout := inv.Layout(spec)
+	keyOf := layout.RemovalKey
+	units := unitsNear(layout, toRemove)
 	// Go backwards, so that the highest-numbered free units are removed first.
-	for unit := holdfast.SeatIndex(inv.Len()); unit > 0; {
-		unit--
+	for _, unit := range slices.Backward(units) {
 		switch key, state := keyOf(unit), inv.State(unit); {
 		case state == holdfast.Free && toRemove[key] > 0:
 			r.Block = append(r.Block, unit)
@@ -57,7 +58,8 @@ func (inv *Inventory) PlanRemoval(spec, next *eventspec.Spec) (r Removal) {
 		}
 	}
 	// If there are not enough free units to remove, those that are blocked but not removed go instead.
-	for unit := range holdfast.SeatIndex(inv.Len()) {
+	units = unitsNear(layout, toRemove)
+	for _, unit := range units {
 		switch key := keyOf(unit); {
 		case inv.State(unit) != holdfast.Blocked || toRemove[key] <= 0:
 		case alreadyRemoved[key] > 0:
@@ -67,12 +69,28 @@ func (inv *Inventory) PlanRemoval(spec, next *eventspec.Spec) (r Removal) {
 			toRemove[key]--
 		}
 	}
-	for unit := range holdfast.SeatIndex(inv.Len()) {
+	for _, unit := range units {
 		if inv.IsTaken(unit) && toRemove[keyOf(unit)] > 0 {
 			r.Taken = append(r.Taken, unit)
 		}
 	}
 	return r
+}
+
+// unitsNear returns the units of the rows, and of the sections of general admission, in which a key's count is not 0.
+func unitsNear(layout *eventspec.Layout, counts map[eventspec.SeatLocation]int) (units []holdfast.SeatIndex) {
+	rows := map[eventspec.SeatLocation]bool{}
+	for key, count := range counts {
+		if count != 0 {
+			rows[eventspec.SeatLocation{Section: key.Section, Row: key.Row}] = true
+		}
+	}
+	for r := range layout.Ranges() {
+		if rows[eventspec.SeatLocation{Section: r.At.Section, Row: r.At.Row}] {
+			units = r.AppendTo(units)
+		}
+	}
+	return units
 }
 
 // PlanRenumbering works out which units to block when an unused event gets a new inventory.
@@ -99,9 +117,10 @@ func (inv *Inventory) CanUnblock(spec *eventspec.Spec, units []holdfast.SeatInde
 	if len(removed) == 0 {
 		return true
 	}
-	keyOf := inv.Layout(spec).RemovalKey
+	layout := inv.Layout(spec)
+	keyOf := layout.RemovalKey
 	blocked := map[eventspec.SeatLocation]int{}
-	for unit := range holdfast.SeatIndex(inv.Len()) {
+	for _, unit := range unitsNear(layout, removed) {
 		if inv.State(unit) == holdfast.Blocked {
 			blocked[keyOf(unit)]++
 		}

@@ -65,14 +65,15 @@ var possibleOutcomes = map[string]string{
 	"put_person":   ofHold,
 	"erase_person": ofEvent,
 
-	"scan":            ofEvent + "scan_id_reused scans_full",
-	"undo_scan":       ofEvent + "scan_unknown",
-	"offer_ticket":    ofTicket + "ticket_changed transfer_not_allowed transfer_pending transfer_limit ticket_used",
-	"withdraw_offer":  ofEvent + "order_unknown transfer_ended",
-	"accept_ticket":   ofEvent + "order_unknown transfer_ended transfer_not_allowed ticket_not_valid ticket_used",
-	"recall_ticket":   ofTicket + "ticket_used",
-	"return_ticket":   ofTicket + "return_not_allowed ticket_changed return_too_early ticket_used",
-	"withdraw_return": ofTicket + "event_paused event_closed buyer_over_limit seat_taken",
+	"scan":             ofEvent + "scan_id_reused scans_full",
+	"undo_scan":        ofEvent + "scan_unknown",
+	"offer_ticket":     ofTicket + "ticket_changed transfer_not_allowed transfer_pending transfer_limit ticket_used",
+	"withdraw_offer":   ofEvent + "order_unknown transfer_ended",
+	"accept_ticket":    ofEvent + "order_unknown transfer_ended transfer_not_allowed ticket_not_valid ticket_used",
+	"recall_ticket":    ofTicket + "ticket_used",
+	"give_out_tickets": "order_unknown",
+	"return_ticket":    ofTicket + "return_not_allowed ticket_changed return_too_early ticket_used",
+	"withdraw_return":  ofTicket + "event_paused event_closed buyer_over_limit seat_taken",
 
 	"put_event":      ofEvent + "event_changed event_conflict events_full confirmation_required",
 	"publish_event":  ofEvent + "event_conflict event_invalid",
@@ -116,7 +117,7 @@ var notOfAShard = []holdfast.Outcome{
 
 // beyondTheModel lists the outcomes that need a far larger hall than the model can search. So the machine must never give
 // them here. fsm/wish_test.go reaches them.
-var beyondTheModel = []holdfast.Outcome{holdfast.SearchTooLong}
+var beyondTheModel = []holdfast.Outcome{holdfast.SearchTooLong, holdfast.SearchDeferred}
 
 func shardKinds() []command.Kind {
 	return filter(command.Kinds(), func(k command.Kind) bool { return !k.ForDirectory() })

@@ -38,6 +38,9 @@ func TestMachineAgainstTheModel(t *testing.T) {
 		if i >= runs && missing == 0 {
 			break
 		}
+		if i == runs+len(rareSeeds) {
+			t.Logf("rareSeeds miss %v", reached.missing())
+		}
 		ok := t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			ran = true
 			randomRun(newDice(t, seed), reached)

@@ -137,6 +137,13 @@ func paymentRules(t *rapid.T) (c eventspec.PaymentRules) {
 			rate.Bps = rapid.Uint16Max(eventspec.BpsMax).Draw(t, "rate")
 		}
 	}
+	if rapid.IntRange(0, 4).Draw(t, "tax free") == 4 {
+		c.TaxFree = true
+		c.TaxBps = 0
+		c.TaxIncluded = false
+		c.FeeTax = eventspec.OwnRate{}
+		c.ExtraTax = eventspec.OwnRate{}
+	}
 	c.AllowInvoices = rapid.Bool().Draw(t, "invoices")
 	c.PayAgainMs = rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "pay again")
 	c.AutoCaptureWindowMs = rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "at once")

@@ -1,5 +1,6 @@
 // Package budget shares a frontend's memory and time for dear work fairly: for decoding pictures, parsing files, making
-// PDFs, exports and searches. Selling tickets never asks it, and gets what this work must leave.
+// PDFs, exports and searches, and for unusually large halls. Holds and payments never ask it, and get what this work must
+// leave.
 //
 // Work belongs to a Party, and says beforehand how much memory it needs. There are two classes:
 //
@@ -38,10 +39,11 @@ type Kind int
 const (
 	Picture  Kind = iota // decoding a picture
 	File                 // parsing an event file, a seating plan or a spreadsheet, and applying it
-	PDF                  // making tickets or receipts
+	PDF                  // making tickets, receipts or passes for a wallet
+	Hall                 // reading or drawing an unusually large hall
 	Upload               // receiving and holding a large request
 	Export               // making a report, and sending it
-	Search               // looking through orders or guests
+	Search               // looking through orders, guests, scans or codes
 	LivePage             // sending changes to an open page of the dashboard
 	kindCount
 )
@@ -57,6 +59,7 @@ var kinds = [kindCount]struct {
 	Picture:  {"picture", "pictures", true, 1, 0, 1 << 20},
 	File:     {"file", "files", true, 1, 0, 32 << 20},
 	PDF:      {"pdf", "PDFs", true, 1, 0, 16 << 20},
+	Hall:     {"hall", "large halls", true, 1, 0, 16 << 20},
 	Upload:   {"upload", "large requests", false, 0, 4, 0},
 	Export:   {"export", "reports", false, 0.1, 4, 12 << 20},
 	Search:   {"search", "searches", false, 0.25, 8, 2 << 20},

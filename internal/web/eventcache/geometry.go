@@ -283,26 +283,21 @@ func (g *Geometry) setRestricted(event view.Event, nowMs int64) {
 			g.restricted[unit] = !event.Spec.Tiers[tier].Extra
 		}
 	}
-	for i, a := range event.Spec.Allocations {
-		accessible := i+1 == int(event.Spec.Accessible.Allocation)
-		if accessible {
-			g.accessible = make([]bool, len(g.section))
+	if len(event.Spec.Allocations) == 0 {
+		return
+	}
+	accessible := event.Spec.Accessible.Allocation
+	if accessible != holdfast.Public {
+		g.accessible = make([]bool, len(g.section))
+	}
+	for unit, a := range event.Layout.Allocations(&event.Spec) {
+		if a == holdfast.Public {
+			continue
 		}
-		for _, span := range a.Spans {
-			for seat := span.First; seat <= span.Last; seat++ {
-				unit, ok := event.Layout.Unit(eventspec.SeatLocation{
-					Section: span.Section,
-					Row:     int(span.Row),
-					Seat:    seat,
-				})
-				if ok {
-					g.restricted[unit] = !accessible && restricted(i+1)
-					g.keptBack[unit] = restricted(i+1) && (soldAs == nil || soldAs[i+1] != soldAs[holdfast.Public])
-					if accessible {
-						g.accessible[unit] = true
-					}
-				}
-			}
+		g.restricted[unit] = a != accessible && restricted(int(a))
+		g.keptBack[unit] = restricted(int(a)) && (soldAs == nil || soldAs[a] != soldAs[holdfast.Public])
+		if a == accessible {
+			g.accessible[unit] = true
 		}
 	}
 }

@@ -77,6 +77,7 @@ func (s *Server) buildShared() {
 		Prepare:       func(e *eventcache.Event) { s.queue.PrepareEvent(s.ctx, &s.wg, e) },
 	})
 	s.server = server.New(server.Config{
+		Budget:         s.budget,
 		Secret:         cfg.Secret,
 		Events:         s.events,
 		Brands:         s.brands,
@@ -189,7 +190,6 @@ func (s *Server) buildShop() {
 		Checkout:   purchases,
 		SignIn:     s.signIn,
 		Mailer:     s.mailer,
-		Budget:     s.budget,
 		Printer:    cfg.Printer,
 		Wallets:    cfg.Wallets,
 		Settlement: cfg.Settlement,

@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/receipt"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
@@ -31,7 +32,7 @@ func (s *Service) receiptsPDF(r *server.Request, order holdfast.Order) error {
 	}
 	var file []byte
 	var name string
-	if err := s.print(r, func() (err error) {
+	if err := r.InTurn(budget.PDF, func() (err error) {
 		file, name, err = receipt.PDF(all, r.FormValue("number"), r.Language())
 		return err
 	}); err != nil {

@@ -17,7 +17,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/document/wallet"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
-	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
@@ -40,7 +39,6 @@ type Config struct {
 	SignIn   *signin.Service
 	Mailer   *mailer.Mailer
 
-	Budget     *budget.Budget
 	Printer    *ticket.Printer
 	Wallets    *wallet.Keys
 	Settlement *checkout.ForwardedPayments

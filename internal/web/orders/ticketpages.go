@@ -78,19 +78,13 @@ func (s *Service) offlineWorker(r *server.Request) error {
 	return r.Bytes(http.StatusOK, "text/javascript; charset=utf-8", s.cfg.Pages.OfflineWorker())
 }
 
-// print runs a function that makes a PDF, in a turn of the visitors of the event's organization.
-func (s *Service) print(r *server.Request, f func() error) error {
-	visitors := budget.Party{Organization: r.Event.Spec().Organization, Visitors: true}
-	return s.cfg.Budget.Do(r.Context(), visitors, budget.PDF, 0, f)
-}
-
 func (s *Service) ticketsPDF(r *server.Request, link ticketLink) error {
 	set, _, err := s.ticketsOf(r, link, s.holderOf(r, link), r.Language())
 	if err != nil {
 		return err
 	}
 	var file []byte
-	if err := s.print(r, func() (err error) {
+	if err := r.InTurn(budget.PDF, func() (err error) {
 		file, err = s.cfg.Printer.PDF(set, r.Language())
 		return err
 	}); err != nil {
@@ -143,7 +137,12 @@ func (s *Service) signPass(
 			checkout.TicketsRequest{Event: r.Event.Ref.ID, Order: link.order.ID, Pass: &asked})
 		return signed.Pass, err
 	}
-	return s.cfg.Wallets.Pass(asked.Wallet, set, set.Tickets[at], l, s.cfg.Now())
+	var pass []byte
+	err = r.InTurn(budget.PDF, func() (err error) {
+		pass, err = s.cfg.Wallets.Pass(asked.Wallet, set, set.Tickets[at], l, s.cfg.Now())
+		return err
+	})
+	return pass, err
 }
 
 func capitalize(text string) string {

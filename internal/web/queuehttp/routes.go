@@ -17,13 +17,13 @@ func (s *Service) Routes(holdWish HoldWishFunc) (routes server.Routes) {
 	routes.Add("DELETE /api/v1/events/{event}/queue/entry", overload.Waiter, s.leaveQueue)
 	routes.Add("POST /api/v1/events/{event}/queue/activity", overload.Buyer, s.postActivity)
 
-	routes.Add("GET /e/{event}/queue", overload.Waiter, server.Page(s.queuePage))
+	routes.Add("GET /e/{event}/queue", overload.Waiter, server.HallPage(s.queuePage))
 	routes.Add("GET /e/{event}/queue/shared", overload.Waiter, s.sharedQueuePage)
 	routes.Add("POST /e/{event}/queue", overload.Waiter, func(r *server.Request) error {
 		return s.joinForm(r, holdWish)
 	})
 	routes.Add("POST /e/{event}/queue/leave", overload.Waiter, server.Form(s.leaveForm))
-	routes.Add("GET /e/{event}/wish", overload.Waiter, server.Page(s.wishPage))
+	routes.Add("GET /e/{event}/wish", overload.Waiter, server.HallPage(s.wishPage))
 	routes.Add("POST /e/{event}/wish", overload.Waiter, server.Form(s.wishForm))
 	routes.Add("GET /e/{event}/draw", overload.Arrival, server.Page(s.drawPage))
 	routes.Add("GET /e/{event}/delay", overload.Arrival, server.Page(s.delayPage))

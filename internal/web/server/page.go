@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/httpcache"
 	"github.com/holdfast-db/holdfast/internal/web/page"
@@ -87,6 +88,30 @@ func (p *PageRequest) RedirectError(err error, path string) error {
 // Page wraps a function that renders an HTML page, so that it can be used as a handler.
 func Page(next func(*PageRequest) error) Handler {
 	return func(r *Request) error { return next(r.NewPage()) }
+}
+
+// The largest hall whose pages need no turn of the budget. A page takes about 30 µs for each section.
+const (
+	quickSectionsMax = 500
+	quickPartsMax    = 20_000
+)
+
+// HallPage is Page for a page that lists the sections of its event. In an unusually large hall, it runs in a turn of the
+// organization's visitors.
+func HallPage(next func(*PageRequest) error) Handler {
+	return Page(func(p *PageRequest) error {
+		spec := &p.View.Event.Spec
+		if len(spec.Sections) <= quickSectionsMax && spec.Parts() <= quickPartsMax {
+			return next(p)
+		}
+		return p.InTurn(budget.Hall, func() error { return next(p) })
+	})
+}
+
+// InTurn runs dear work within the budget of the visitors of the event's organization.
+func (r *Request) InTurn(kind budget.Kind, f func() error) error {
+	visitors := budget.Party{Organization: r.Event.Spec().Organization, Visitors: true}
+	return r.server.cfg.Budget.Do(r.Context(), visitors, kind, 0, f)
 }
 
 // Form wraps the handler of a submitted HTML form, and checks the form's CSRF token before calling it.

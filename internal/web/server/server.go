@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/process/tracing"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/httpcache"
@@ -44,6 +45,7 @@ type Config struct {
 	ReturnTo       []string
 
 	Gate       *overload.Gate           // sheds load by the class of each route
+	Budget     *budget.Budget           // nil admits all work
 	PerAddress *overload.NetworkBuckets // limits the requests of each client network
 	// ReadsOwnBody reports whether the handler of a request reads a large body itself.
 	ReadsOwnBody func(*http.Request) bool

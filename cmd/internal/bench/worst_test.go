@@ -1,0 +1,65 @@
+package bench
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+func TestTheSlowHallsFitTheDefaultQuotas(t *testing.T) {
+	var seats, bytes int64
+	for _, h := range slowHalls() {
+		if err := h.spec.Validate(); err != nil {
+			t.Errorf("%s: %v", h.spec.Name, err)
+		}
+		seats += int64(h.spec.Units())
+		bytes += int64(len(h.spec.Append(nil)))
+	}
+	quotas := holdfast.Quotas{}.WithDefaults()
+	if seats > quotas.Seats || bytes > quotas.EventBytes || int64(largestHall().spec.Units()) != quotas.Seats {
+		t.Errorf("the halls have %d seats and %d bytes; the quotas are %+v", seats, bytes, quotas)
+	}
+}
+
+func TestTheSearchReachesEveryKindOfCommand(t *testing.T) {
+	var search commandSearch
+	hall := slowHalls()[0]
+	for _, err := range []error{search.tryHall(hall), search.tryLargeEvent(hall, 10), search.tryFullShard(40)} {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	found := search.dearest()
+	for _, want := range []string{"wish", "choices", "swap", "release, with a full waitlist", "allocate", "remove rows",
+		"bring removed rows back", "offload", "reload", "import", "store a picture"} {
+		at := slices.IndexFunc(found, func(c cost) bool { return strings.HasPrefix(c.What, want) })
+		switch {
+		case at < 0:
+			t.Errorf("the search has not tried %q", want)
+		case found[at].By != byVisitor && found[at].Answer != "ok":
+			t.Errorf("%+v", found[at])
+		}
+	}
+}
+
+func TestARunFailsForAVisitorsCommandOrAnotherOrganizationsHolds(t *testing.T) {
+	flags := worstFlags{commandMax: 10 * time.Millisecond, p99Max: 250 * time.Millisecond}
+	for _, c := range []struct {
+		report worstReport
+		fails  bool
+	}{
+		{worstReport{Commands: []cost{{By: byVisitor, CPUMs: 10}, {By: byOrganization, CPUMs: 99}}}, false},
+		{worstReport{Commands: []cost{{By: byVisitor, CPUMs: 10.1}}}, true},
+		{worstReport{Floods: []floodCosts{{Holds: 9, HoldP99Ms: 250}}}, false},
+		{worstReport{Floods: []floodCosts{{Holds: 9, HoldP99Ms: 251}}}, true},
+		{worstReport{Floods: []floodCosts{{Holds: 9, HoldsFailed: 1}}}, true},
+		{worstReport{Floods: []floodCosts{{}}}, true},
+	} {
+		if problem := c.report.problem(flags); (problem != "") != c.fails {
+			t.Errorf("%+v: %q", c.report, problem)
+		}
+	}
+}
