@@ -52,6 +52,10 @@ func testReads(t *testing.T, w *wire) {
 			if q, ok := request.Interface().(*holdfast.EventFilter); ok {
 				keepOneOrder(q)
 			}
+			if q, ok := request.Interface().(*query.WishChoicesRequest); ok {
+				q.Count = holdfast.UnitsPerHoldMax
+				q.Wish.Wheelchairs = 2
+			}
 			most = max(most, f.bools)
 			w.seen.note(answer)
 
@@ -95,6 +99,8 @@ func expect(v reflect.Value, from query.Origin) {
 		// Only commands return them.
 		p.RemainingLimit = 0
 		p.Repeated = false
+	case *query.EventWithOrders: // the client sets it when it joins the parts of the shards
+		p.Shard = 0
 	case *query.LeaseRequest:
 		p.Shard = 0
 	case *view.Event:

@@ -60,7 +60,6 @@ var notSet = []exempt{
 	field(func(v *command.SeatSelection) any { return &v.Adjacent }, byName),
 	field(func(v *command.SeatSelection) any { return &v.Wish },
 		"see TestAWishIsHeldOrAnsweredWithChoices of the client"),
-	field(func(v *holdfast.Refusal) any { return &v.Choices }, "the same"),
 	field(func(v *eventspec.Growth) any { return &v.Section }, "the description has one section"),
 	field(func(v *holdfast.Error) any { return &v.Subcode }, "nodes send none"),
 	field(func(v *api.Batch) any { return &v.Traces }, "see TestMonitoredSale of the command line"),

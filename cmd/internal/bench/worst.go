@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"math"
+	"runtime/debug"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -99,7 +100,7 @@ type floodCosts struct {
 	By          string  `json:"by"`
 	What        string  `json:"what"`
 	Hall        string  `json:"hall,omitempty"`
-	Sent        int     `json:"sent"`
+	Answered    int     `json:"answered"`  // as when it was sent alone, and so not refused by a limit
 	MemoryMB    float64 `json:"memory_mb"` // the peak of the frontend's resident memory
 	Holds       int     `json:"holds"`
 	HoldsFailed int     `json:"holds_failed"`
@@ -128,9 +129,9 @@ func (r worstReport) Table(w io.Writer) {
 	console.Row(w)
 	table("DEAREST REQUESTS", r.Requests)
 	console.Row(w)
-	console.Row(w, "BY", "FLOOD OF", "HALL", "SENT", "FRONTEND", "OTHER HOLDS", "FAILED", "HOLD P99")
+	console.Row(w, "BY", "FLOOD OF", "HALL", "ANSWERED", "FRONTEND", "OTHER HOLDS", "FAILED", "HOLD P99")
 	for _, f := range r.Floods {
-		console.Row(w, f.By, f.What, f.Hall, f.Sent, fmt.Sprintf("%.0f MB", f.MemoryMB), f.Holds, f.HoldsFailed,
+		console.Row(w, f.By, f.What, f.Hall, f.Answered, fmt.Sprintf("%.0f MB", f.MemoryMB), f.Holds, f.HoldsFailed,
 			fmt.Sprintf("%.1f ms", f.HoldP99Ms))
 	}
 }
@@ -144,6 +145,8 @@ func (r *worstReport) problem(f worstFlags) string {
 	}
 	for _, flood := range r.Floods {
 		switch {
+		case flood.Answered == 0:
+			return fmt.Sprintf("no request of the flood of %q was answered, so it shows nothing", flood.What)
 		case flood.HoldsFailed > 0 || flood.Holds == 0:
 			return fmt.Sprintf("under %q, %d of %d holds failed", flood.What, flood.HoldsFailed, flood.Holds)
 		case flood.HoldP99Ms > milliseconds(f.p99Max):
@@ -173,6 +176,8 @@ func benchWorst(ctx context.Context, out *console.Console, f worstFlags) error {
 	r.Tried = search.tried
 	r.Commands = search.dearest()
 	if !f.onlyCommands {
+		search.machine = nil
+		debug.FreeOSMemory()
 		if err := f.tryRequests(ctx, out, halls, &r); err != nil {
 			return err
 		}

@@ -53,10 +53,11 @@ func TestARunFailsForAVisitorsCommandOrAnotherOrganizationsHolds(t *testing.T) {
 	}{
 		{worstReport{Commands: []cost{{By: byVisitor, CPUMs: 10}, {By: byOrganization, CPUMs: 99}}}, false},
 		{worstReport{Commands: []cost{{By: byVisitor, CPUMs: 10.1}}}, true},
-		{worstReport{Floods: []floodCosts{{Holds: 9, HoldP99Ms: 250}}}, false},
-		{worstReport{Floods: []floodCosts{{Holds: 9, HoldP99Ms: 251}}}, true},
-		{worstReport{Floods: []floodCosts{{Holds: 9, HoldsFailed: 1}}}, true},
-		{worstReport{Floods: []floodCosts{{}}}, true},
+		{worstReport{Floods: []floodCosts{{Answered: 1, Holds: 9, HoldP99Ms: 250}}}, false},
+		{worstReport{Floods: []floodCosts{{Answered: 1, Holds: 9, HoldP99Ms: 251}}}, true},
+		{worstReport{Floods: []floodCosts{{Answered: 1, Holds: 9, HoldsFailed: 1}}}, true},
+		{worstReport{Floods: []floodCosts{{Answered: 1}}}, true},
+		{worstReport{Floods: []floodCosts{{Holds: 9}}}, true},
 	} {
 		if problem := c.report.problem(flags); (problem != "") != c.fails {
 			t.Errorf("%+v: %q", c.report, problem)

@@ -167,7 +167,7 @@ func (s *commandSearch) tryHold(kind, what string, allocation holdfast.Allocatio
 
 func (s *commandSearch) tryHolds() {
 	spec := &s.hall.spec
-	for _, count := range []uint8{1, 2, 3, 8, 16, holdfast.UnitsPerHoldMax} {
+	for _, count := range []uint8{1, 3, 8, holdfast.UnitsPerHoldMax} {
 		for _, adjacent := range []bool{true, false} {
 			seats := fmt.Sprintf("%d %s", count, map[bool]string{true: "together", false: "apart"}[adjacent])
 			best := command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Count: count,

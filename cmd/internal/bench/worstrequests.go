@@ -347,6 +347,9 @@ func (s *worstSite) measure(ctx context.Context, r *dearRequest) {
 	r.cost.MemoryMB = megabytes(uint64(max(s.allocated(ctx)-allocated, 0)))
 }
 
+// floodMax is how long a flood goes on until its first request is answered, which may take longer than --duration.
+const floodMax = 30 * time.Second
+
 // flood sends a request from all senders, while buyers of the other organization begin a hold every 10 ms. They do not
 // wait for each other, so a pause counts against every hold that it delays.
 func (s *worstSite) flood(ctx context.Context, r dearRequest, f worstFlags) floodCosts {
@@ -355,19 +358,26 @@ func (s *worstSite) flood(ctx context.Context, r dearRequest, f worstFlags) floo
 	peak := s.watchMemory()
 	sending, stop := context.WithCancel(ctx)
 	var senders, buyers sync.WaitGroup
-	var sent atomic.Int64
-	for range f.senders {
+	var answered atomic.Int64
+	for i := range f.senders {
 		senders.Go(func() {
+			// Encoding all requests at the same moment would delay the buyers in this process, before the site sees them.
+			time.Sleep(f.duration / 2 * time.Duration(i) / time.Duration(f.senders))
 			for sending.Err() == nil {
-				sent.Add(1)
-				r.send(sending)
+				if r.send(sending) == r.cost.Answer {
+					answered.Add(1)
+				}
 			}
 		})
 	}
 	var mu sync.Mutex // guards took and costs
 	var took []time.Duration
 	tick := time.Tick(10 * time.Millisecond)
-	for i, end := 0, time.Now().Add(f.duration); time.Now().Before(end) && ctx.Err() == nil; i++ {
+	began := time.Now()
+	goesOn := func() bool {
+		return time.Since(began) < f.duration || answered.Load() == 0 && time.Since(began) < floodMax
+	}
+	for i := 0; goesOn() && ctx.Err() == nil; i++ {
 		<-tick
 		buyers.Go(func() {
 			d, err := s.hold(ctx, s.neighbours[i%len(s.neighbours)], visitor.SeatSelection{Best: &visitor.Best{Count: 2}})
@@ -383,7 +393,7 @@ func (s *worstSite) flood(ctx context.Context, r dearRequest, f worstFlags) floo
 	stop()
 	senders.Wait()
 	slices.Sort(took)
-	costs.Sent = int(sent.Load())
+	costs.Answered = int(answered.Load())
 	costs.MemoryMB = peak()
 	costs.Holds = len(took)
 	costs.HoldP99Ms = timing.Percentile(took, 99)

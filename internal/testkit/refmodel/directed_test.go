@@ -123,6 +123,9 @@ func directedRun(t *dice, reached reachedPairs) {
 	t.wallMs += 2000
 	send(1, ok, &command.Draw{})
 	send(1, ok, &command.AdvanceQueue{Count: 1})
+	send(1, ok, &command.SetQueue{Change: holdfast.QueuePause})
+	send(1, holdfast.QueuePaused, &command.StartSession{Proof: command.Proof{Key: join.Key}})
+	send(1, ok, &command.SetQueue{Change: holdfast.QueueResume})
 	send(1, holdfast.BuyerHasHold, &command.StartSession{Proof: command.Proof{Key: join.Key}})
 	send(1, holdfast.BuyerHasHold, &command.LeaveQueue{Proof: command.Proof{Key: join.Key}})
 
@@ -179,4 +182,35 @@ func directedRun(t *dice, reached reachedPairs) {
 	send(3, holdfast.SeatInPayment, &command.Swap{Buyer: people[1], Hold: other, Selections: firstPlace})
 	d.idle(t, 3)
 	send(3, holdfast.HoldInPayment, &command.BeginPayment{Buyer: people[0], Hold: paying, Attempt: 2, Amount: price})
+
+	// Two buyers get in each other's way, and a third waits for their places.
+	send(4, ok, &command.PutEvent{Spec: eventspec.Spec{Name: "fourth", Currency: "eur", Tiers: spec.Tiers,
+		Sections:     []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 2}},
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "north"}}})
+	send(4, ok, &command.SetSale{State: holdfast.SaleOpen})
+	paying = send(4, ok, &command.Hold{Buyer: people[0], Selections: firstPlace})
+	other = send(4, ok, &command.Hold{Buyer: people[1], Selections: place})
+	send(4, holdfast.SeatHeld, &command.Swap{Buyer: people[1], Hold: other, Selections: firstPlace})
+	send(4, ok, &command.BeginPayment{Buyer: people[0], Hold: paying, Attempt: 1, Amount: price})
+	send(4, holdfast.SeatInPayment, &command.Hold{Buyer: people[2], Selections: firstPlace})
+	send(4, holdfast.SeatInPayment, &command.StaffHold{
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Count: 1, Seats: []holdfast.SeatIndex{0}}},
+	})
+	offer = holdfast.NewOfferID(4, time.UnixMilli(transcriptStart), [6]byte{2})
+	d.holdIDs = append(d.holdIDs, offer)
+	send(4, ok, &command.JoinWaitlist{Proof: command.Proof{Key: join.Key}, Count: 1, WithoutEntry: true, Offer: offer,
+		Person: []byte{1}})
+	send(4, ok, &command.Release{Buyer: people[1], Hold: other})
+	send(4, holdfast.BuyerHasHold, &command.ClaimOffer{Hold: offer, Buyer: people[0]})
+
+	// A hold has only so many attempts, and the void of one without a payment cannot have found money.
+	for attempt := holdfast.Attempt(2); attempt <= holdfast.AttemptsMax; attempt++ {
+		send(4, ok, &command.BeginPayment{Buyer: people[0], Hold: paying, Attempt: attempt, Amount: price})
+	}
+	send(4, holdfast.AttemptsExhausted,
+		&command.BeginPayment{Buyer: people[0], Hold: paying, Attempt: holdfast.AttemptsMax + 1, Amount: price})
+	void := first(d.model.events[4].effects, func(x *modelEffect) bool {
+		return x.kind == holdfast.EffectVoid && x.payment.hold == paying
+	})
+	send(4, holdfast.PaymentUnknown, &command.AckEffect{Effect: void.id, Result: holdfast.EffectDone, Amount: price})
 }

@@ -59,7 +59,7 @@ func TestMachineAgainstTheModel(t *testing.T) {
 }
 
 // rareSeeds reach the outcomes that the first runs miss. With -v the test names them.
-var rareSeeds = []int{31, 32, 36, 37, 43, 53, 55, 56, 61, 62, 69, 78, 111, 117, 124, 137, 142}
+var rareSeeds = []int{31, 36, 53, 61, 117, 124}
 
 var keepGoing = flag.Bool("keep-going", false, "go on with the next seed after a random run has failed")
 

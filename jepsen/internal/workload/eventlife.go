@@ -163,6 +163,7 @@ func (l *life) abandonPayments(p purchase) {
 // reseat moves the ticket for seat 1 to seat 4, and blocks what is left for the public.
 func (l *life) reseat(p purchase) {
 	from := []holdfast.SeatIndex{1}
+	l.send(holdfast.OK, &command.GiveOutTickets{Order: p.hold.Order()})
 	l.send(holdfast.SeatTaken, &command.ReseatOrder{Order: p.hold.Order(), From: from, To: []holdfast.SeatIndex{2}})
 	l.send(holdfast.OK,
 		&command.ReseatOrder{Order: p.hold.Order(), From: from, To: []holdfast.SeatIndex{4}, Block: true})

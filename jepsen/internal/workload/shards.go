@@ -67,6 +67,8 @@ func (s *script) setUpOrganization() {
 		&command.PutInvitation{User: holdfast.User{Organization: name, Mail: mail, Role: holdfast.RoleViewer},
 			ExpiresMs: math.MaxInt64},
 		&command.AnswerInvitation{Organization: name, Mail: mail, Accept: true},
+		&command.NoteKeyUse{Organization: name, Mail: mail},
+		&command.EndSession{Session: organization.Session{Mail: mail, ID: [16]byte{1}, UntilMs: math.MaxInt64}},
 		&command.PutWebhook{Organization: name, Secret: organization.EncryptedSecret{1},
 			Webhook: organization.Webhook{ID: "hook", URL: "https://example.invalid"}},
 		&command.RecordDelivery{Organization: name, Webhook: "hook", Delivery: organization.Delivery{Message: "one"}},
