@@ -286,3 +286,6 @@ type AllocateRequest struct {
 	Seats []string `json:"seats" cli:"seat"` // each as SECTION/ROW/NUMBER, or a whole row as SECTION/ROW
 	To    string   `json:"to" cli:",required" help:"the name of an allocation, or public"`
 }
+
+// TaxCheck names the Check whose advice is shown wherever an event is published, because a sale cannot be taxed later.
+const TaxCheck = "tax"

@@ -38,6 +38,7 @@ type EventSummary struct {
 const (
 	EventsPerPageMax = 1000
 	FilterNamesMax   = 256
+	SearchBytesMax   = 200
 )
 
 // EventFilter selects events from the list. Its zero value selects all that the caller may see, ordered by id.
@@ -46,11 +47,17 @@ type EventFilter struct {
 	Names        []string `cbor:",omitempty"` // names or ids; at most FilterNamesMax
 	Show         string   `cbor:",omitzero"`  // the dates of shows of this name, in upper or lower case
 	InMemory     bool     `cbor:",omitzero"`  // leave out offloaded events
+	Drafts       bool     `cbor:",omitzero"`  // only the events in memory that are not published
+	// Search has words, each of which must be a part of the event's title, name or venue, in upper or lower case. A node
+	// compares them with one event after the other until the page is full.
+	Search string `cbor:",omitzero"`
 
 	// ByDate orders the events by their start. Those without a date come last, or first once they are finished.
 	ByDate bool `cbor:",omitzero"`
 	// FromMs leaves out the events that have ended by this Unix time in milliseconds. It needs ByDate.
 	FromMs int64 `cbor:",omitzero"`
+	// EndedByMs selects the events that FromMs would leave out, and reverses the order. It needs ByDate.
+	EndedByMs int64 `cbor:",omitzero"`
 
 	// OffloadedFromMs selects the events that were offloaded at this Unix time in milliseconds or later, in that order.
 	OffloadedFromMs int64 `cbor:",omitzero"`
@@ -72,6 +79,10 @@ func (f *EventFilter) Validate() error {
 		return &Error{Kind: Invalid, Field: "from", Message: "only a list by date can begin at a time"}
 	case f.ByDate && f.OffloadedFromMs != 0, (f.ByDate || f.OffloadedFromMs != 0) && (f.NewestFirst || f.After != 0):
 		return &Error{Kind: Invalid, Field: "order", Message: "a list is by id, by date or by the time of the offload"}
+	case f.EndedByMs != 0 && (!f.ByDate || f.FromMs != 0):
+		return &Error{Kind: Invalid, Field: "ended_by", Message: "only a list by date can end at a time, instead of beginning at one"}
+	case len(f.Search) > SearchBytesMax:
+		return &Error{Kind: Invalid, Field: "search", Message: fmt.Sprintf("at most %d bytes", SearchBytesMax)}
 	case f.Limit < 0 || f.Limit > EventsPerPageMax:
 		return &Error{Kind: Invalid, Field: "limit", Message: fmt.Sprintf("at most %d events", EventsPerPageMax)}
 	}

@@ -35,7 +35,11 @@ func (all *DayTotals) Add(t DayTotal) {
 		*all = slices.Insert(*all, at, t)
 		return
 	}
-	sum := &(*all)[at]
+	(*all)[at].AddAmounts(t)
+}
+
+// AddAmounts adds the counts and amounts of t, whatever its day, mode and currency.
+func (sum *DayTotal) AddAmounts(t DayTotal) {
 	sum.Orders += t.Orders
 	sum.Tickets += t.Tickets
 	sum.TicketsBack += t.TicketsBack

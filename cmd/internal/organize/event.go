@@ -49,7 +49,7 @@ func eventPublish(a *cli.App) *command {
 		for _, check := range checks.Checks {
 			if check.Problem != "" {
 				a.Progress("! %s: %s", check.Check, check.Problem)
-			} else if check.Check == eventcheck.TaxCheck && check.Advice != "" {
+			} else if check.Check == organizer.TaxCheck && check.Advice != "" {
 				a.Progress("! %s: %s", check.Check, check.Advice)
 			}
 		}

@@ -8,6 +8,7 @@ package catalog
 import (
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/holdfast-db/holdfast/fsm"
@@ -46,6 +47,7 @@ type Event struct {
 
 	firstSpecBytes int // of the directory's description; 0 once the directory has dropped it
 	size           *specSize
+	searchText     string // what holdfast.EventFilter.Search looks at, in lower case
 }
 
 // specSize is computed when it is first needed, because most descriptions are never measured.
@@ -185,6 +187,7 @@ func (c *Catalog) replace(changed map[holdfast.EventID]*Event) {
 		if missing := int(id) - len(c.events); missing > 0 {
 			c.events = append(c.events, make([]*Event, missing)...) // ids have no gaps, so changed has the others too
 		}
+		e.searchText = strings.ToLower(e.Title + " " + e.Name + " " + e.Venue)
 		old := c.events[id-1]
 		c.events[id-1] = e
 		if old == nil || old.EventSummary != e.EventSummary || old.Deleted != e.Deleted {

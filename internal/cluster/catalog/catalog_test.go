@@ -21,6 +21,9 @@ func randomEvent(r *rand.Rand, id holdfast.EventID) *Event {
 	e.Organization = []string{"", "acme", "other"}[id%3]
 	e.Show = fmt.Sprint("Show-", uint32(id%7))
 	e.Finished = r.IntN(2) == 0
+	e.Published = r.IntN(4) > 0
+	e.Title = []string{"Hamlet", "Othello"}[r.IntN(2)]
+	e.Venue = []string{"Great Hall", "Studio"}[r.IntN(2)]
 	if e.Finished && r.IntN(2) == 0 {
 		e.OffloadedAt = holdfast.WallTime(1 + r.Int64N(20))
 	}
@@ -47,6 +50,9 @@ func scan(events []*Event, f holdfast.EventFilter) (found []holdfast.EventSummar
 		case f.InMemory && !e.OffloadedAt.IsZero():
 		case f.Names != nil && e.ID != 4 && e.ID != 5:
 		case f.FromMs != 0 && max(startOf(e.EventSummary), e.EndsMs) <= f.FromMs:
+		case f.EndedByMs != 0 && max(startOf(e.EventSummary), e.EndsMs) > f.EndedByMs:
+		case f.Drafts && (e.Published || !e.OffloadedAt.IsZero()):
+		case f.Search != "" && (e.Title != "Hamlet" || e.Venue != "Great Hall"):
 		case f.OffloadedFromMs > holdfast.WallMs(e.OffloadedAt):
 		case f.After != 0 && (e.ID == f.After || e.ID > f.After == f.NewestFirst):
 		default:
@@ -59,7 +65,7 @@ func scan(events []*Event, f holdfast.EventFilter) (found []holdfast.EventSummar
 	if f.OffloadedFromMs != 0 {
 		slices.SortStableFunc(found, func(a, b holdfast.EventSummary) int { return a.OffloadedAt.Compare(b.OffloadedAt) })
 	}
-	if f.NewestFirst {
+	if f.NewestFirst || f.EndedByMs != 0 {
 		slices.Reverse(found)
 	}
 	return found
@@ -92,6 +98,8 @@ func TestPagesAndChangesEqualAScan(t *testing.T) {
 			{Names: []string{"event-5", holdfast.EventID(4).String(), "event-4", "none"}}, {ByDate: true},
 			{Organization: "other", ByDate: true, FromMs: 250*hourMs + 1}, {OffloadedFromMs: 10},
 			{NewestFirst: true}, {NewestFirst: true, After: 40, Organization: "acme"}, {After: 40},
+			{Organization: "other", ByDate: true, EndedByMs: 250*hourMs + 1}, {ByDate: true, Drafts: true},
+			{ByDate: true, EndedByMs: 400*hourMs + 1, Search: " hall  HAM"},
 		} {
 			want := scan(c.events, f)
 			var got []holdfast.EventSummary
@@ -129,7 +137,7 @@ func TestPagesAndChangesEqualAScan(t *testing.T) {
 
 func TestBadFiltersAreRefused(t *testing.T) {
 	for _, f := range []holdfast.EventFilter{
-		{Cursor: "7"}, {Limit: -1}, {FromMs: 1}, {ByDate: true, NewestFirst: true},
+		{Cursor: "7"}, {Limit: -1}, {FromMs: 1}, {EndedByMs: 1}, {ByDate: true, NewestFirst: true},
 		{Names: make([]string, holdfast.FilterNamesMax+1)},
 	} {
 		if _, err := New().Find(f); !errors.Is(err, holdfast.Invalid) {

@@ -29,10 +29,11 @@ func (c *Catalog) Find(f holdfast.EventFilter) (holdfast.EventPage, error) {
 	defer c.mu.Unlock()
 	page := holdfast.EventPage{Version: c.version()}
 	by := orderOf(&f)
+	words := strings.Fields(strings.ToLower(f.Search))
 	var last *Event
 	for _, list := range c.candidates(&f) {
-		for _, e := range by.behind(list, after, f.NewestFirst) {
-			if !matches(&f, e) {
+		for _, e := range by.behind(list, after, f.NewestFirst || f.EndedByMs != 0) {
+			if !matches(&f, e) || !e.hasWords(words) {
 				continue
 			}
 			if len(page.Events) == cmp.Or(f.Limit, holdfast.EventsPerPageMax) {
@@ -85,6 +86,10 @@ func (c *Catalog) candidates(f *holdfast.EventFilter) [][]*Event {
 		return [][]*Event{by.sorted(c.named(f.Names))}
 	case f.Show != "":
 		return [][]*Event{by.sorted(slices.Clone(c.byShow[showKey(f.Show)]))}
+	case f.Drafts:
+		return [][]*Event{by.sorted(slices.DeleteFunc(slices.Clone(s.inMemory), func(e *Event) bool { return e.Published }))}
+	case f.EndedByMs != 0:
+		return [][]*Event{s.dated[:by.search(s.dated, position{ms: f.EndedByMs})]}
 	case f.OffloadedFromMs != 0:
 		return [][]*Event{s.offloaded[by.search(s.offloaded, position{ms: f.OffloadedFromMs}):]}
 	case f.ByDate && f.FromMs != 0:
@@ -118,12 +123,26 @@ func matches(f *holdfast.EventFilter, e *Event) bool {
 		return false
 	case f.Show != "" && showKey(e.Show) != showKey(f.Show):
 		return false
-	case f.InMemory && !e.OffloadedAt.IsZero():
+	case f.Drafts && e.Published:
+		return false
+	case (f.InMemory || f.Drafts) && !e.OffloadedAt.IsZero():
 		return false
 	case f.OffloadedFromMs != 0 && byOffload(e).ms < f.OffloadedFromMs:
 		return false
+	case f.EndedByMs != 0 && !e.hasEnded(f.EndedByMs):
+		return false
 	}
-	return f.FromMs == 0 || byDate(e).ms >= f.FromMs || e.StartsMs != 0 && e.EndsMs > f.FromMs
+	return f.FromMs == 0 || !e.hasEnded(f.FromMs)
+}
+
+// hasEnded reports whether the event has ended by a Unix time in milliseconds. One without a date has once it is finished.
+func (e *Event) hasEnded(atMs int64) bool {
+	return byDate(e).ms < atMs && (e.StartsMs == 0 || e.EndsMs <= atMs)
+}
+
+// hasWords reports whether a search for these words, in lower case, finds the event.
+func (e *Event) hasWords(words []string) bool {
+	return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(e.searchText, word) })
 }
 
 func (p position) cursor() string { return fmt.Sprintf("%d_%d", p.ms, uint32(p.id)) }

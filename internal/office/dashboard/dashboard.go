@@ -91,7 +91,8 @@ func (d *Dashboard) routes() []route {
 		{"POST /signin/code", nil, d.checkCode},
 		{"GET /signin/{link}", nil, d.checkLink},
 		{"POST /signout", nil, d.signOut}, // also for a person who has no role
-		{"GET /{$}", allStaff, d.eventsPage},
+		{"GET /{$}", allStaff, d.weekPage},
+		{"GET /events", allStaff, d.eventsPage},
 
 		{"GET /setup/{link}", nil, d.setupPage},
 		{"POST /setup/{link}", nil, d.setUp},

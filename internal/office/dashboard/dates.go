@@ -8,7 +8,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 )
@@ -19,14 +18,10 @@ func (req *request) loadDates() error {
 		return nil
 	}
 	dates, err := pagedata.Dates.Call(req.Context(), req.caller(), req.eventRef())
-	req.setDates(dates)
-	return err
-}
-
-func (req *request) setDates(dates []view.Event) {
 	for i := range dates {
 		req.Dates = append(req.Dates, &request{Request: req.Request, d: req.d, User: req.User, Event: &dates[i]})
 	}
+	return err
 }
 
 // IsShow reports whether the event is one of several dates.
@@ -35,15 +30,6 @@ func (req *request) IsShow() bool { return len(req.Event.Dates) > 0 }
 // DraftDates returns those of req.Dates that visitors cannot see yet.
 func (req *request) DraftDates() []*request {
 	return slices.DeleteFunc(slices.Clone(req.Dates), func(date *request) bool { return !date.IsDraft() })
-}
-
-// ComingDates returns up to n of req.Dates that are neither over nor cancelled, or else the last date.
-func (req *request) ComingDates(n int) []*request {
-	coming := slices.DeleteFunc(slices.Clone(req.Dates), func(date *request) bool { return date.Event.IsPast() })
-	if len(coming) == 0 {
-		return req.Dates[len(req.Dates)-1:]
-	}
-	return coming[:min(len(coming), n)]
 }
 
 // SeatsOfShow adds up the seats of req.Dates that are not cancelled.

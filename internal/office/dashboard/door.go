@@ -21,7 +21,6 @@ func (d *Dashboard) doorPage(req *request) (err error) {
 	var page struct {
 		organizer.Attendance
 		Surplus, Latest organizer.Scans
-		CanScan         bool
 	}
 	ctx := req.Context()
 	caller := req.caller()
@@ -45,7 +44,6 @@ func (d *Dashboard) doorPage(req *request) (err error) {
 			return err
 		}
 	}
-	page.CanScan = req.hasRole(organizer.DoorStaff)
 	return req.render("door", page)
 }
 

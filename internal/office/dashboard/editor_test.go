@@ -130,7 +130,7 @@ func TestMistakesAppearTogetherAndNothingIsLost(t *testing.T) {
 	b.form(hamlet+"/edit/phases").send("add", "phases").send("add", "phases").send("phases[#1].name", "A",
 		"phases[#2].name", "B", "phases[#2].opens", "2041-01-02T10:00", "phases[#2].closes", "2041-01-01T10:00").
 		wrong("phases[#1].opens", "Fill this in", "phases[#2].closes", "must close after")
-	b.form("/dashboard/new").send("title", "Hamlet", "name", "gala").wrong("name", "Another event has")
+	b.form("/dashboard/new").send("title", "Hamlet", "name", "gala").wrong("name", "Another event or show has")
 	b.form("/dashboard/new").send("title", "Hamlet", "starts", "2041-03-15T19:30", "venue.time_zone", "UTC",
 		"hall.template", "arena").saved().is(200, "/events/hamlet-2041-03-15/")
 }
@@ -330,7 +330,7 @@ func TestOnlyOwnersCreateEvents(t *testing.T) {
 	s.must(
 		conn.Of(s.client).SubmitToDirectory(t.Context(), &command.PutUser{User: holdfast.User{Organization: "rival", Mail: "viewer@example.org", Role: holdfast.RoleOwner}}))
 	viewer.form("/dashboard/new/file").send("text", file+"name: mine\norganization: acme").is(422, "not an owner")
-	viewer.form("/dashboard/new/file").send("text", file+"name: gala").is(422, "nother event has")
+	viewer.form("/dashboard/new/file").send("text", file+"name: gala").is(422, "nother event or show has")
 	viewer.form("/dashboard/new").send("title", "Mine").saved()
 	if got := s.named("mine").Spec.Organization; got != "rival" || s.current().Version != 1 {
 		t.Errorf("the event belongs to %s, and the gala has version %d", got, s.current().Version)

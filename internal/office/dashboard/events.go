@@ -1,60 +1,119 @@
 package dashboard
 
+// This file has the list of events, and the rows that it shares with the first page (week.go).
+
 import (
 	"cmp"
-	"net/http"
+	"net/url"
 	"slices"
-	"strconv"
+	"strings"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
 const eventsPerPage = 50
 
-// eventsPage lists the events of the signed-in user's organizations, newest first. A user who has just signed in and
-// has only one event is redirected to that event.
-func (d *Dashboard) eventsPage(req *request) error {
-	before, _ := strconv.ParseUint(req.FormValue("before"), 10, 32) // 0 means the first page
-	var page struct {
-		// Events has one request value per show, because the template needs that type's methods, such as Home.
-		Events []*request
-		Before uint32 // cursor for the next page; 0 on the last page
+// listedDate is a row of a list of events.
+type listedDate struct {
+	pagedata.ListedEvent
+	Starts time.Time // at the venue; zero without a date
+	Page   *request  // for the paths of its pages, and for what the person may do there
+}
+
+// listDates reads a page of the events of one of the person's organizations.
+func (req *request) listDates(user holdfast.User, filter holdfast.EventFilter) (dates []listedDate, next string, _ error) {
+	page, err := pagedata.Events.Call(req.Context(), req.callerFor(user.Organization), filter)
+	for _, listed := range page.Events {
+		date := listedDate{ListedEvent: listed, Page: &request{Request: req.Request, d: req.d, User: user}}
+		date.Title = cmp.Or(listed.Title, listed.Name)
+		date.Page.Event = cmp.Or(listed.Event, &view.Event{EventRef: listed.EventRef, Sale: holdfast.SaleClosed})
+		if listed.StartsMs != 0 {
+			date.Starts = timezone.In(listed.StartsMs, listed.TimeZone)
+		}
+		dates = append(dates, date)
 	}
-	type ownShow struct {
-		pagedata.Show
-		user holdfast.User
+	return dates, page.Next, err
+}
+
+// comingEvents selects the events that have not ended, the next one first.
+func (req *request) comingEvents(limit int) holdfast.EventFilter {
+	return holdfast.EventFilter{ByDate: true, FromMs: req.d.Staff.Now().UnixMilli(), Limit: limit}
+}
+
+// pastEvents selects the events that have ended, the latest first.
+func (req *request) pastEvents(limit int) holdfast.EventFilter {
+	return holdfast.EventFilter{ByDate: true, EndedByMs: req.d.Staff.Now().UnixMilli(), Limit: limit}
+}
+
+// The lists of eventsPage, as its address names them.
+const (
+	listComing = "coming"
+	listPast   = "past"
+	listDrafts = "drafts"
+)
+
+type eventsPage struct {
+	Organization  string
+	Organizations []string // all of the person's
+	List, Search  string
+	Dates         []listedDate
+	Next          string // cursor
+}
+
+// Lists returns the names of all lists.
+func (eventsPage) Lists() []string { return []string{listComing, listPast, listDrafts} }
+
+// Address returns the address of a page of a list, with the same search. An empty cursor means the first page.
+func (page eventsPage) Address(list, cursor string) string {
+	query := url.Values{"list": {list}, "organization": {page.Organization}}
+	if page.Search != "" {
+		query.Set("search", page.Search)
 	}
-	var all []ownShow
+	if cursor != "" {
+		query.Set("cursor", cursor)
+	}
+	return Path + "/events?" + query.Encode()
+}
+
+// eventsPage lists the coming events of one organization, its past ones, or its drafts.
+func (d *Dashboard) eventsPage(req *request) (err error) {
+	page := eventsPage{
+		Organization: cmp.Or(req.FormValue("organization"), req.User.Organization),
+		List:         cmp.Or(req.FormValue("list"), listComing),
+		Search:       strings.TrimSpace(req.FormValue("search")),
+	}
 	for _, user := range req.users {
-		shows, err := pagedata.Shows.Call(req.Context(), req.callerFor(user.Organization),
-			pagedata.ShowsRequest{Before: holdfast.EventID(before), Limit: eventsPerPage + 1, AllowStale: true})
-		if err != nil {
-			return err
-		}
-		for _, show := range shows {
-			all = append(all, ownShow{show, user})
-		}
+		page.Organizations = append(page.Organizations, user.Organization)
 	}
-	slices.SortFunc(all, func(a, b ownShow) int { return cmp.Compare(b.Newest, a.Newest) })
-	for _, show := range all {
-		if len(page.Events) == eventsPerPage {
-			page.Before = uint32(show.Newest) + 1
-			break
-		}
-		card := &request{Request: req.Request, d: d, User: show.user}
-		card.setDates(show.Dates)
-		card.Event = card.ComingDates(1)[0].Event
-		page.Events = append(page.Events, card)
+	at := slices.Index(page.Organizations, page.Organization)
+	if at < 0 {
+		return apierror.NotFound("organization")
 	}
-	if len(page.Events) == 1 && req.URL.Query().Has("start") {
-		http.Redirect(req.w, req.Request, page.Events[0].Home(), http.StatusSeeOther)
-		return nil
+	req.User = req.users[at]
+
+	var filter holdfast.EventFilter
+	switch page.List {
+	case listComing:
+		filter = req.comingEvents(eventsPerPage)
+	case listPast:
+		filter = req.pastEvents(eventsPerPage)
+	case listDrafts:
+		filter = holdfast.EventFilter{ByDate: true, Drafts: true, Limit: eventsPerPage}
+	default:
+		return apierror.Invalid("list", "it is one of %s", strings.Join(page.Lists(), ", "))
+	}
+	filter.Search = page.Search
+	filter.Cursor = req.FormValue("cursor")
+	if page.Dates, page.Next, err = req.listDates(req.User, filter); err != nil {
+		return err
 	}
 	return req.render("events", page)
 }
 
 // MayCreate reports whether the signed-in person is an owner of any organization.
-func (req *request) MayCreate() bool {
-	return slices.ContainsFunc(req.users, func(u holdfast.User) bool { return u.Role == holdfast.RoleOwner })
-}
+func (req *request) MayCreate() bool { return len(req.Owned()) > 0 }

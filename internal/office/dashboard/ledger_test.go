@@ -43,6 +43,7 @@ func TestAClosedMonthNeverChanges(t *testing.T) {
 	})
 	spec.Name = "rivals"
 	spec.Organization = "rival"
+	spec.Details.Show = ""
 	rivals := s.cluster.LoadEvent(spec)
 	spec.Name = "tour"
 	spec.Organization = "acme"

@@ -9,7 +9,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/page"
@@ -20,7 +19,7 @@ import (
 // checkSteps has the step that corrects the problem of a check.
 var checkSteps = map[string]*eventform.Step{"description": eventform.Details, "prices": eventform.Prices,
 	"payment account": eventform.Prices, "access codes": eventform.Codes, "times": eventform.Phases,
-	eventcheck.TaxCheck: eventform.Prices, "receipts": eventform.Prices}
+	organizer.TaxCheck: eventform.Prices, "receipts": eventform.Prices}
 
 type check struct {
 	Check, Problem, Advice string
@@ -54,7 +53,7 @@ func (d *Dashboard) publishPage(req *request) error {
 		if r.Skipped && r.Problem == "" {
 			continue // the operator's checks
 		}
-		if r.Check == eventcheck.TaxCheck {
+		if r.Check == organizer.TaxCheck {
 			page.NoTax = r.Advice
 		}
 		if r.Check == "description" && r.Problem != "" {

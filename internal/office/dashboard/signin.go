@@ -68,7 +68,7 @@ func (d *Dashboard) SignIn(w http.ResponseWriter, r *http.Request, mail string) 
 	}})(w, r)
 }
 
-// startSession sets the session cookie and redirects to the event list, or to the person's invitations.
+// startSession sets the session cookie and redirects to the first page, or to the person's invitations.
 func (req *request) startSession(s staff.Session, err error) error {
 	if err != nil {
 		return req.signInFailed(err)

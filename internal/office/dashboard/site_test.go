@@ -16,6 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc"
+
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -26,11 +28,13 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/officehttp"
 	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
 // site is a frontend backed by an in-memory cluster, in which the organization "acme" owns the event "gala".
@@ -44,6 +48,7 @@ type site struct {
 	secrets *clustersecret.Secrets
 	event   holdfast.EventRef
 	ahead   atomic.Int64 // offset of the frontend's clock, in nanoseconds
+	reads   atomic.Int64 // of single events, by the frontend or by client
 	log     record
 	mails   record
 }
@@ -88,7 +93,7 @@ func newSite(t *testing.T, changes ...func(*eventspec.Spec)) *site {
 		secrets: clustersecret.New(secretfile.Secret{1}),
 	}
 	s.event = s.cluster.LoadEvent(spec)
-	s.client = s.cluster.Client()
+	s.client = s.cluster.Client(client.WithDialOptions(grpc.WithChainUnaryInterceptor(s.countRead)))
 	s.must(admin.Of(s.client).PutOrganization(t.Context(),
 		holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_test", "acct_sandbox"}}))
 	s.vault = person.NewVault(person.RandomMasterKeys(), person.StoreOf(s.client))
@@ -101,8 +106,21 @@ func newSite(t *testing.T, changes ...func(*eventspec.Spec)) *site {
 		Now:    func() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) }})
 	s.must(err)
 	s.must(s.server.Open(t.Context()))
-	t.Cleanup(func() { s.must(s.server.Close()) })
+	t.Cleanup(func() {
+		s.must(s.server.Close())
+		if _, trace, found := strings.Cut(s.log.String(), "panic"); found {
+			t.Errorf("a handler has panicked%.4000s", trace)
+		}
+	})
 	return s
+}
+
+func (s *site) countRead(ctx context.Context, method string, request, reply any, cc *grpc.ClientConn,
+	invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
+	if r, ok := request.(*api.ReadRequest); ok && r.GetRead() == query.Event.Name {
+		s.reads.Add(1)
+	}
+	return invoke(ctx, method, request, reply, cc, opts...)
 }
 
 func (s *site) must(err error) {

@@ -141,14 +141,12 @@ func (req *request) newestEvents(name string) ([]organizer.EventSummary, error) 
 	return append(newest.Items, named.Items...), err
 }
 
-// silentEvents returns those of the newest events that can still have orders, and do not send them to webhooks.
+// silentEvents returns those of the next events that can still have orders, and do not send them to webhooks.
 func (d *Dashboard) silentEvents(req *request) (silent []organizer.EventSummary, err error) {
-	shows, err := pagedata.Shows.Call(req.Context(), req.caller(), pagedata.ShowsRequest{Limit: eventsPerPage})
-	for _, show := range shows {
-		for _, e := range show.Dates {
-			if len(silent) < eventsPerPage && !e.Spec.Notify && !e.Over && e.Sale != holdfast.SaleClosed {
-				silent = append(silent, organizer.EventSummary{Name: e.Name, Title: e.Spec.Title})
-			}
+	coming, err := pagedata.Events.Call(req.Context(), req.caller(), req.comingEvents(eventsPerPage))
+	for _, listed := range coming.Events {
+		if e := listed.Event; e != nil && !e.Spec.Notify && !listed.Finished && e.Sale != holdfast.SaleClosed {
+			silent = append(silent, organizer.EventSummary{Name: e.Name, Title: e.Spec.Title})
 		}
 	}
 	return silent, err

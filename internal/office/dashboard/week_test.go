@@ -1,9 +1,12 @@
 package dashboard_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
@@ -16,6 +19,102 @@ func startsAt(local string) func(*eventspec.Spec) {
 		s.Details.Venue.Name = "Hall"
 		s.Details.Starts, _ = timezone.Parse(local, s.TimeZone.Name)
 	}
+}
+
+// addEvent puts a copy of the site's event on sale.
+func (s *site) addEvent(name, title string, starts time.Time) holdfast.EventRef {
+	spec := s.current().Spec
+	spec.Name = name
+	spec.Title = title
+	startsAt(starts.Format("2006-01-02 15:04"))(&spec)
+	return s.cluster.LoadEvent(spec)
+}
+
+// berlin returns a time of day in Berlin, some days after the cluster's day.
+func (s *site) berlin(days, hour int) time.Time {
+	today := timezone.In(s.cluster.Wall().UnixMilli(), "Europe/Berlin")
+	return time.Date(today.Year(), today.Month(), today.Day()+days, hour, 0, 0, 0, today.Location())
+}
+
+// setClocks moves the clocks of the cluster and of the frontend.
+func (s *site) setClocks(to time.Time) {
+	s.cluster.SetWall(to)
+	s.ahead.Store(int64(time.Until(to)))
+}
+
+func TestTheFirstPageHasTonightTheComingDatesAndTheWeeksSales(t *testing.T) {
+	s := newSite(t)
+	s.setClocks(s.berlin(1, 12))
+	s.addEvent("yesterday", "Last Night", s.berlin(7, 20)) // has no end, so it is not over for 24 hours
+	s.addEvent("club", "After Midnight", s.berlin(9, 1))
+	s.addEvent("tomorrow", "Next Evening", s.berlin(9, 20))
+	s.event = s.addEvent("today", "Big Evening", s.berlin(8, 20))
+	s.sell(0)
+	s.setClocks(s.berlin(8, 12))
+	s.sell(1, 2)
+
+	for role, buttons := range map[holdfast.UserRole]string{
+		holdfast.RoleOwner:     "sell scanner orders door write",
+		holdfast.RoleBoxOffice: "sell scanner orders door",
+		holdfast.RoleViewer:    "door",
+		holdfast.RoleCheckIn:   "scanner door",
+	} {
+		p := s.as(role).get("/dashboard/").want(200, "<b>3</b> · 17 free", "<b>0</b> of 3").lacks("Last Night")
+		tonight, coming, _ := strings.Cut(p.text, "Coming dates")
+		if !strings.Contains(tonight, "Big Evening") || !strings.Contains(tonight, "After Midnight") ||
+			!strings.Contains(coming, "Next Evening") || !strings.Contains(coming, "Winter Gala") {
+			t.Errorf("%s: the dates are in the wrong parts of\n%s", role, p.text)
+		}
+		for button := range strings.FieldsSeq("sell scanner orders door write") {
+			if has := strings.Contains(p.text, "/club/"+button+`"`); has != strings.Contains(buttons, button) {
+				t.Errorf("%s has the button %s: %t", role, button, has)
+			}
+		}
+		if role == holdfast.RoleCheckIn {
+			p.lacks("€", "Sales")
+		} else {
+			p.want(200, "<b>€50.00</b>", "€25.00 in the 7 days before")
+		}
+	}
+}
+
+func TestListsOfEventsReadOnlyWhatTheyShow(t *testing.T) {
+	s := newSite(t)
+	s.setClocks(s.berlin(1, 12))
+	var old []holdfast.EventRef
+	for i := range 3 {
+		old = append(old, s.addEvent(fmt.Sprint("old-", i), fmt.Sprint("Old Play ", i), s.berlin(1+i, 20)))
+	}
+	for i := range 55 {
+		s.addEvent(fmt.Sprint("new-", i), fmt.Sprintf("New Play %02d", i), s.berlin(100-i, 20))
+	}
+	s.setClocks(s.berlin(10, 12))
+	s.must(admin.Of(s.client).OffloadEvent(s.Context(), old[0]))
+	owner := s.as(holdfast.RoleOwner)
+	owner.post("/dashboard/events/new-0/edit/copy", "title", "Rehearsal", "starts", "2091-07-01T20:00").want(200)
+	get := func(path string, readsMax int64) page {
+		t.Helper()
+		before := s.reads.Load()
+		p := owner.get(path)
+		if n := s.reads.Load() - before; n > readsMax {
+			t.Errorf("%s reads %d events, want at most %d", path, n, readsMax)
+		}
+		return p
+	}
+
+	get("/dashboard/", 12).want(200, "New Play 54", "New Play 43", "Nothing is on tonight").lacks("New Play 42", "Old Play")
+	first := get("/dashboard/events", 50).want(200, "New Play 54", "New Play 05").lacks("New Play 04", "Old Play")
+	get(first.find(`rel="next" href="([^"]+)"`), 7).want(200, "New Play 04", "Winter Gala").lacks("New Play 05", `rel="next"`)
+	past := get("/dashboard/events?list=past", 2).want(200, "Old Play 0", "Finished").lacks("New Play")
+	if strings.Index(past.text, "Old Play 2") > strings.Index(past.text, "Old Play 0") {
+		t.Error("the past events do not begin with the latest")
+	}
+	get("/dashboard/events?list=drafts", 1).want(200, "Rehearsal").lacks("Play")
+	get("/dashboard/events?search=37+PLAY", 1).want(200, "New Play 37")
+	none := get("/dashboard/events?search=old-0", 0).want(200, "No coming event was found")
+	get(none.find(`href="([^"]+)">Search the past`), 0).want(200, "Old Play 0")
+	owner.get("/dashboard/events?organization=rival").want(404)
+	owner.get("/dashboard/events?cursor=7").want(400, "Cursor")
 }
 
 func TestTheEditorStartsFromTheDefaults(t *testing.T) {

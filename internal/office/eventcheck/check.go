@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -46,7 +47,7 @@ func Run(
 		checkFailedMails(ctx, c, e),
 		{Check: "times", Problem: cmp.Or(checkEnd(&e.Spec, now), checkLocalTimes(&e.Spec))},
 		checkCluster(ctx, c, e, endpoints),
-		{Check: TaxCheck, Advice: checkTax(&e.Spec)},
+		{Check: organizer.TaxCheck, Advice: checkTax(&e.Spec)},
 		{Check: "receipts", Advice: checkSeller(&e.Spec)},
 		{Check: "printing", Advice: checkPrinting(&e.Spec)},
 		{Check: "wheelchair spaces", Advice: checkWheelchairSpaces(&e.Spec)},
@@ -73,9 +74,6 @@ func checkDescription(s *eventspec.Spec) string {
 	}
 	return ""
 }
-
-// TaxCheck names the check whose advice is shown wherever an event is published, because a sale cannot be taxed later.
-const TaxCheck = "tax"
 
 func checkTax(s *eventspec.Spec) string {
 	if slices.Max(s.NormalPrices()) == 0 || s.PaymentRules.HasTaxRate() {

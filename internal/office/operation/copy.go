@@ -233,7 +233,8 @@ func repeatDate(c *Call, in *organizer.Repetition) (list organizer.DateList, _ e
 	file.Dates = nil
 	for _, start := range starts {
 		startsThen := func(e view.Event) bool { return e.Spec.Details.Starts.UnixMs == start.UnixMilli() }
-		if date := dateLike(&c.Event.Spec, start); !slices.ContainsFunc(existing, startsThen) {
+		if !slices.ContainsFunc(existing, startsThen) {
+			date := dateLike(&c.Event.Spec, start)
 			date.Venue = c.Event.Spec.Details.Venue
 			file.Dates = append(file.Dates, date)
 		}

@@ -11,7 +11,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
@@ -182,7 +181,7 @@ func TestTheChecksWarnOfPricesWithoutATaxRate(t *testing.T) {
 		do(s, organizer.CreateEvent, fileOf(name, c.pairs...))
 		s.mustNotChange(s.exported(name))
 		warns := slices.ContainsFunc(do(s, organizer.CheckEvent, organizer.EventRef{Event: name}).Checks,
-			func(c organizer.Check) bool { return c.Check == eventcheck.TaxCheck && c.Advice != "" })
+			func(c organizer.Check) bool { return c.Check == organizer.TaxCheck && c.Advice != "" })
 		if warns != c.warns {
 			t.Errorf("%s: a warning: %t", name, warns)
 		}

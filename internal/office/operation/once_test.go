@@ -317,6 +317,7 @@ func TestInterruptedChangesOfAnOrderHappenOnce(t *testing.T) {
 // withoutKey has the operations that use POST and take no idempotency key, although they change something.
 var withoutKey = []*organizer.Row{organizer.CreateEvent.Row, organizer.PutCodes.Row, organizer.RevokeCodes.Row,
 	organizer.CreateAPIKey.Row, organizer.UndoScan.Row, organizer.CreateWebhook.Row,
+	organizer.CopyShow.Row, organizer.RepeatDate.Row,
 	organizer.Redeliver.Row} // the receiver knows a repeat by its id
 
 func TestChangesWithoutAKeyCanBeRepeated(t *testing.T) {
@@ -331,7 +332,10 @@ func TestChangesWithoutAKeyCanBeRepeated(t *testing.T) {
 		EventRef: organizer.EventRef{Event: "gala"},
 		Codes:    codes,
 	}))
-	s.twice(stepOf(organizer.DeleteEvent, organizer.EventRef{Event: "gala"}))
+	gala := organizer.EventRef{Event: "gala"}
+	s.twice(stepOf(organizer.CopyShow, organizer.ShowCopy{EventRef: gala, Name: "ball", Starts: []string{"2092-01-04 20:00"}}))
+	s.twice(stepOf(organizer.RepeatDate, organizer.Repetition{EventRef: organizer.EventRef{Event: "ball"}, Weeks: 2}))
+	s.twice(stepOf(organizer.DeleteEvent, gala))
 	sam := holdfast.User{Organization: "acme", Mail: "sam@example.org", Role: holdfast.RoleViewer}
 	s.must(conn.Of(s.client).SubmitToDirectory(s.Context(), &command.PutUser{User: sam}))
 	s.twice(stepOf(organizer.PutUser, organizer.UserRequest{Mail: "sam@example.org", Role: holdfast.RoleSupport}))

@@ -2,7 +2,6 @@ package operation
 
 import (
 	"errors"
-	"slices"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -24,7 +23,7 @@ func init() {
 	handle(pagedata.Dates, func(c *Call, _ *organizer.EventRef) ([]view.Event, error) {
 		return c.DataClient.Dates(c, c.Event)
 	})
-	handle(pagedata.Shows, readShows)
+	handle(pagedata.Events, readEvents)
 	handle(pagedata.Sales, func(c *Call, _ *organizer.EventRef) (view.Sales, error) {
 		return report.Sales(c, c.Client, c.Event.EventRef)
 	})
@@ -44,48 +43,29 @@ func init() {
 	handle(pagedata.NameTaken, isNameTaken)
 }
 
-func readShows(c *Call, in *pagedata.ShowsRequest) (shows []pagedata.Show, _ error) {
-	limit, err := pageLimit(in.Limit)
+func readEvents(c *Call, in *holdfast.EventFilter) (out pagedata.EventPage, err error) {
+	filter := *in
+	if filter.Limit, err = pageLimit(in.Limit); err != nil {
+		return out, err
+	}
+	page, err := c.eventPage(filter)
 	if err != nil {
-		return nil, err
+		return out, err
 	}
-	var options []client.ReadOption
-	if in.AllowStale {
-		options = append(options, client.AllowStale())
-	}
-	seen := map[string]bool{}
-	filter := holdfast.EventFilter{NewestFirst: true, After: in.Before, Limit: limit}
-	for more := true; more; more = filter.Cursor != "" {
-		page, err := c.eventPage(filter)
-		if err != nil {
-			return nil, err
-		}
-		filter.Cursor = page.Next
-		for _, listed := range page.Events {
-			if seen[listed.Show] {
-				continue
-			}
-			e, err := c.DataClient.Event(c, listed.EventRef, options...)
-			if errors.Is(err, holdfast.NotFound) { // a draft was deleted meanwhile
-				continue
-			} else if err != nil {
-				return nil, err
-			}
-			seen[listed.Show] = true
-			if in.Before != 0 && len(e.Dates) > 0 && slices.Max(e.Dates) >= in.Before {
-				continue // an earlier page has this show
-			}
-			dates, err := c.DataClient.Dates(c, &e, options...)
-			if err != nil {
-				return nil, err
-			}
-			shows = append(shows, pagedata.Show{Newest: listed.ID, Dates: dates})
-			if len(shows) == limit {
-				return shows, nil
+	out.Next = page.Next
+	for _, summary := range page.Events {
+		listed := pagedata.ListedEvent{EventSummary: summary}
+		if summary.OffloadedAt.IsZero() {
+			e, err := c.DataClient.Event(c, summary.EventRef, client.AllowStale())
+			if err == nil {
+				listed.Event = &e
+			} else if !errors.Is(err, holdfast.NotFound) {
+				return out, err
 			}
 		}
+		out.Events = append(out.Events, listed)
 	}
-	return shows, nil
+	return out, nil
 }
 
 func readBasket(c *Call, in *organizer.HoldRef) (none holdfast.Hold, _ error) {

@@ -48,7 +48,7 @@ func TestListsHaveOneOrganization(t *testing.T) {
 		}
 		for what, n := range map[string]int{
 			"events":       len(do(s, organizer.ListEvents, organizer.EventsRequest{}).Items),
-			"shows":        len(do(s, pagedata.Shows, pagedata.ShowsRequest{})),
+			"dates":        len(do(s, pagedata.Events, holdfast.EventFilter{}).Events),
 			"users":        len(do(s, organizer.ListUsers, organizer.ListRequest{}).Items),
 			"orders":       len(do(s, organizer.FindOrders, organizer.FindRequest{Query: "meier"}).Items),
 			"sold tickets": tickets,

@@ -19,8 +19,8 @@ var (
 	Event = unlimited(define[organizer.EventRef, OwnEvent]("event", organizer.AllStaff))
 	// Dates reads all dates of an event's show, ordered by their start.
 	Dates = define[organizer.EventRef, []view.Event]("dates", organizer.AllStaff)
-	// Shows reads the organization's shows, the one with the newest date first.
-	Shows = define[ShowsRequest, []Show]("shows", organizer.AllStaff)
+	// Events reads a page of the organization's events, with the figures of those that are in memory.
+	Events = define[holdfast.EventFilter, EventPage]("events", organizer.AllStaff)
 	// Sales reads the figures of an event's sale.
 	Sales = define[organizer.EventRef, view.Sales]("sales", organizer.FigureReaders)
 	// Seats reads the state of each seat, by its index.
@@ -41,17 +41,18 @@ type OwnEvent struct {
 	User  holdfast.User
 }
 
-// ShowsRequest asks for a page of shows.
-type ShowsRequest struct {
-	Before     holdfast.EventID // only shows whose newest date has a lower id; 0 means all
-	Limit      int              // 1 to 200
-	AllowStale bool             // a node may answer without its leader
+// EventPage is a page of the list of events.
+type EventPage struct {
+	Events []ListedEvent
+	Next   string // the cursor of the next page; empty on the last
 }
 
-// Show has the dates of a show, ordered by their start. An event without other dates is a show too.
-type Show struct {
-	Newest holdfast.EventID
-	Dates  []view.Event
+// ListedEvent is an event in a list.
+type ListedEvent struct {
+	holdfast.EventSummary
+	// Event may be a moment old. It is nil for an offloaded event, which a list does not read from its file, and for one
+	// that is being created or deleted.
+	Event *view.Event
 }
 
 // LinkedOrder is an order with a short-lived address that only shows the buyer's page. That is empty unless the caller

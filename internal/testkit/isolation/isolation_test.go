@@ -273,6 +273,8 @@ func (tr *trial) request(row *query.Row, t *tenant) any {
 	switch q := request.(type) {
 	case *command.Refund:
 		q.Reason = holdfast.RefundOrganizer
+	case *query.WishChoicesRequest:
+		q.Count = 1
 	case *query.PeriodRequest:
 		q.Period = holdfast.Period(time.Now().Format("2006"))
 	}

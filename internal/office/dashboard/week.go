@@ -1,0 +1,199 @@
+package dashboard
+
+// This file has the dashboard's first page: tonight, the coming dates, and the sales of the last seven days. It reads one
+// page of the list of events, the events on it, and the sums of two weeks, however many events the organization has.
+
+import (
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+)
+
+const (
+	weekDatesMax = 12 // tonight's and the coming ones together
+	daysPerWeek  = 7
+	// nightEndsHour is the hour until which a time after midnight belongs to the evening before.
+	nightEndsHour = 6
+)
+
+// week is what the first page shows of one organization.
+type week struct {
+	User      holdfast.User
+	HasEvents bool
+	HasPast   bool // only known if there is at most one coming event
+	Tonight   []tonight
+	Coming    []listedDate
+
+	ReadsSales   bool
+	Sales        []weekSales
+	SalesProblem string // why the sales could not be read
+}
+
+// tonight is a date that starts today, or that goes on.
+type tonight struct {
+	listedDate
+	Attendance *organizer.Attendance // nil if it could not be read
+}
+
+// weekSales has the sales of seven days in one currency, and either in test mode or not.
+type weekSales struct {
+	Days       []daySales // oldest first
+	Sum        view.DayTotal
+	WeekBefore view.DayTotal
+	TicketsMax int // of a day
+}
+
+type daySales struct {
+	Date time.Time
+	view.DayTotal
+}
+
+// Gross returns the amount of a total: sales less refunds, with tax.
+func (s weekSales) Gross(total view.DayTotal) holdfast.Money {
+	return holdfast.Money{AmountMinor: total.GrossMinor, Currency: s.Sum.Currency}
+}
+
+// Events returns the address of the organization's list of events.
+func (w week) Events(list string) string {
+	return eventsPage{Organization: w.User.Organization}.Address(list, "")
+}
+
+// weekPage shows the week of each of the person's organizations. A person who has just signed in, and has only ever had
+// one event, is redirected to that event.
+func (d *Dashboard) weekPage(req *request) error {
+	var page struct {
+		Weeks     []week
+		HasEvents bool
+		OnlyEvent *request // if the person has no other
+	}
+	var dates []listedDate
+	hasPast := false
+	for _, user := range req.users {
+		w, coming, err := req.readWeek(user)
+		if err != nil {
+			return err
+		}
+		page.Weeks = append(page.Weeks, w)
+		page.HasEvents = page.HasEvents || w.HasEvents
+		hasPast = hasPast || w.HasPast
+		dates = append(dates, coming...)
+	}
+	if len(dates) == 1 && !hasPast {
+		page.OnlyEvent = dates[0].Page
+	}
+	if page.OnlyEvent != nil && req.URL.Query().Has("start") {
+		http.Redirect(req.w, req.Request, page.OnlyEvent.Home(), http.StatusSeeOther)
+		return nil
+	}
+	return req.render("week", page)
+}
+
+// readWeek also returns the dates that it has read. It does without the figures that need a shard's leader, so that staff
+// get to their pages while one shard has none.
+func (req *request) readWeek(user holdfast.User) (w week, dates []listedDate, err error) {
+	w.User = user
+	if dates, _, err = req.listDates(user, req.comingEvents(weekDatesMax)); err != nil {
+		return w, nil, err
+	}
+	var past []listedDate
+	if len(dates) <= 1 {
+		if past, _, err = req.listDates(user, req.pastEvents(1)); err != nil {
+			return w, nil, err
+		}
+	}
+	w.HasPast = len(past) > 0
+	w.HasEvents = w.HasPast || len(dates) > 0
+
+	caller := req.callerFor(user.Organization)
+	now := req.d.Staff.Now()
+	for _, date := range dates {
+		switch {
+		case date.isOfEarlierNight(now):
+		case date.isTonight(now):
+			card := tonight{listedDate: date}
+			if attendance, err := organizer.GetAttendance.Call(req.Context(), caller, date.Page.eventRef()); err == nil {
+				card.Attendance = &attendance
+			}
+			w.Tonight = append(w.Tonight, card)
+		default:
+			w.Coming = append(w.Coming, date)
+		}
+	}
+
+	w.ReadsSales = w.HasEvents && slices.Contains(organizer.GetDailySales.Roles, user.Role)
+	if w.ReadsSales {
+		zone := slices.Concat(dates, past)[0].TimeZone
+		if w.Sales, err = req.readWeekSales(caller, timezone.In(now.UnixMilli(), zone)); err != nil {
+			w.SalesProblem = sentence(req.explain(err))
+		}
+	}
+	return w, dates, nil
+}
+
+// morningAfter returns when the night ends that follows the day of t.
+func morningAfter(t time.Time) time.Time {
+	return time.Date(t.Year(), t.Month(), t.Day()+1, nightEndsHour, 0, 0, 0, t.Location())
+}
+
+// isTonight reports whether a date that has not ended takes place today at its venue.
+func (date *listedDate) isTonight(now time.Time) bool {
+	takesPlace := date.Published && !date.Finished && !date.Starts.IsZero()
+	return takesPlace && date.Starts.Before(morningAfter(now.In(date.Starts.Location())))
+}
+
+// isOfEarlierNight reports whether a date is listed only because an event without an end lasts for 24 hours.
+func (date *listedDate) isOfEarlierNight(now time.Time) bool {
+	hasNoEnd := date.Event != nil && !date.Event.Spec.Details.Ends.IsSet()
+	return hasNoEnd && !date.Starts.IsZero() && now.After(morningAfter(date.Starts))
+}
+
+// readWeekSales returns the seven days that end with the day of now, or with the next if a venue further east has sold
+// something on it.
+func (req *request) readWeekSales(caller organizer.Caller, now time.Time) (all []weekSales, _ error) {
+	today := time.Date(now.Year(), now.Month(), now.Day(), 0, 0, 0, 0, time.UTC)
+	sales, err := organizer.GetDailySales.Call(req.Context(), caller, organizer.DailySalesRequest{
+		From: today.AddDate(0, 0, 1-2*daysPerWeek).Format(time.DateOnly),
+		Days: 2*daysPerWeek + 1,
+	})
+	if err != nil {
+		return nil, err
+	}
+	if n := len(sales.Days); n > 0 && sales.Days[n-1].Day > today.Format(time.DateOnly) {
+		today = today.AddDate(0, 0, 1)
+	}
+	for _, kind := range sales.Totals {
+		s := weekSales{Sum: view.DayTotal{Test: kind.Test, Currency: kind.Currency}}
+		for ago := 2*daysPerWeek - 1; ago >= 0; ago-- {
+			day := daySales{Date: today.AddDate(0, 0, -ago)}
+			at := slices.IndexFunc(sales.Days, func(t view.DayTotal) bool {
+				return t.Day == day.Date.Format(time.DateOnly) && t.Test == kind.Test && t.Currency == kind.Currency
+			})
+			if at >= 0 {
+				day.DayTotal = sales.Days[at]
+			}
+			if ago >= daysPerWeek {
+				s.WeekBefore.AddAmounts(day.DayTotal)
+				continue
+			}
+			s.Sum.AddAmounts(day.DayTotal)
+			s.TicketsMax = max(s.TicketsMax, day.Tickets)
+			s.Days = append(s.Days, day)
+		}
+		all = append(all, s)
+	}
+	return all, nil
+}
+
+// MaySell reports whether the signed-in user may sell tickets of the event.
+func (req *request) MaySell() bool { return req.hasRole(seatManagers) }
+
+// MayScan reports whether the signed-in user may scan tickets of the event.
+func (req *request) MayScan() bool { return req.hasRole(organizer.DoorStaff) }
+
+// MayReadOrders reports whether the signed-in user may read the orders of the event.
+func (req *request) MayReadOrders() bool { return req.hasRole(orderReaders) }
