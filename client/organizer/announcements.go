@@ -46,7 +46,7 @@ var MailHolders = define[HolderMail, HolderMailList](Row{Name: "mailHolders", Ro
 	Help: `Each person gets one mail, also friends to whom a ticket was passed on. It needs a confirmation: answer the
 question at a terminal, or give --yes. A date takes 3 mails in 24 hours, and 20 in all. It is safe to repeat.`,
 	Example: `holdfast event mail hamlet --subject "Come by tram" --text "The car park is closed tonight." --preview
-holdfast event mail hamlet --subject "A new Ophelia" --text "$(cat letter.txt)" --yes --wait`,
+holdfast event mail hamlet --subject "A new Ophelia" --text "Anna Berg plays tonight." --yes --wait`,
 })
 
 // PreviewHolderMail changes nothing, and does not say whether the mail would be accepted.

@@ -2,7 +2,7 @@ package organizer
 
 // GetDefaults reads what the organization's new events get.
 var GetDefaults = define[None, Defaults](Row{Name: "getDefaults", Route: "GET /defaults",
-	Roles: AllStaff, Command: "defaults show",
+	Roles: FigureReaders, Command: "defaults show",
 	Summary: "Read the seller, tax rates, fees and terms that new events get",
 	Args:    "ORGANIZATION",
 })

@@ -130,7 +130,8 @@ func checkCommandLine(line []string) error {
 	}
 	// The docs may end a command with a flag and omit its value. Add a dummy value so that it parses.
 	if len(rest) > 0 {
-		if f := cmd.Flags().Lookup(strings.TrimPrefix(rest[len(rest)-1], "--")); f != nil && f.NoOptDefVal == "" {
+		name, isFlag := strings.CutPrefix(rest[len(rest)-1], "--")
+		if f := cmd.Flags().Lookup(name); isFlag && f != nil && f.NoOptDefVal == "" {
 			rest = append(rest, "0")
 		}
 	}

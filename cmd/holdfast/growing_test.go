@@ -226,7 +226,8 @@ func TestGrowingGuide(t *testing.T) {
 
 	for _, line := range []string{"event list", "user list", "cluster members demote n2", "cluster members remove n2"} {
 		refused := m3.command(t, "holdfast "+line, "")
-		if out, _ := refused.CombinedOutput(); refused.ProcessState.ExitCode() != exitDenied {
+		out, _ := refused.CombinedOutput()
+		if refused.ProcessState.ExitCode() != exitDenied {
 			t.Errorf("%s on the machine that runs only a node: %s", line, out)
 		}
 	}

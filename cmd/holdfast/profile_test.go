@@ -1,6 +1,9 @@
 package main
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestAnOrganizationIsSetUpOnTheCommandLine(t *testing.T) {
 	s := newShellOn(t, 1)
@@ -21,8 +24,11 @@ func TestAnOrganizationIsSetUpOnTheCommandLine(t *testing.T) {
 	s.prints(exitOK, "sam@example.org", "invitation", "list", "acme")
 	s.prints(exitOK, `"items": []`, "invitation", "revoke", "acme", "sam@example.org", "-o", "json")
 
-	s.prints(exitUsage, "public internet", "webhook", "create", "acme", "https://10.0.0.1/hooks")
-	id := find(t, `(wh_\w+)`, s.must("webhook", "create", "acme", "https://shop.example.org/hooks"))
+	const hooks = "https://shop.example.org/hooks"
+	keys := "--master-keys-file=" + tempFile(t, strings.Repeat("ab", 32))
+	s.prints(exitUsage, "master-keys-file", "webhook", "create", "acme", hooks)
+	s.prints(exitUsage, "public internet", "webhook", "create", "acme", "https://10.0.0.1/hooks", keys)
+	id := find(t, `(wh_\w+)`, s.must("webhook", "create", "acme", hooks, keys))
 	s.must("webhook", "set", "acme", id, "https://shop.example.org/new", "--topics", "paid")
 	s.prints(exitOK, "/new", "webhook", "list", "acme")
 	s.prints(exitOK, `"items": []`, "webhook", "deliveries", "acme", id, "-o", "json")

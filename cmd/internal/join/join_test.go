@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -125,7 +126,10 @@ func TestJoinedMachinesFollowTheAuthority(t *testing.T) {
 	if roles, err := os.ReadDir(dir.Path("identity")); err != nil || len(roles) != 1 {
 		t.Errorf("a node has the certificates %v: %v", roles, err)
 	}
-	c := Client{Dir: dir, Address: token.Address, Self: load(t, dir.Identity(identity.Member)), NodeOnly: true}
+	earliest := t.TempDir() // the machine goes on showing this certificate
+	must(t, os.CopyFS(earliest, os.DirFS(dir.Identity(identity.Member))))
+	must(t, os.Chmod(filepath.Join(earliest, identity.KeyFile), 0o600))
+	c := Client{Dir: dir, Address: token.Address, Self: load(t, earliest), NodeOnly: true}
 	serial := func(role identity.Role) string {
 		cert, err := authority.Installed(dir.Identity(role))
 		must(t, err)
@@ -152,7 +156,7 @@ func TestJoinedMachinesFollowTheAuthority(t *testing.T) {
 		renewRequest{Due: map[identity.Role][]byte{identity.Settlement: member.Raw}})
 	refused(t, err, holdfast.Denied, "has not issued")
 
-	c.Self = load(t, dir.Identity(identity.Member)) // without waiting for it to read the renewed certificate
+	// Revoking the renewed certificate also ends the earlier one, which has the same key.
 	must(t, ca.Revoke(serial(identity.Member)))
 	refused(t, c.Renew(ctx), holdfast.Denied, "revoked")
 }

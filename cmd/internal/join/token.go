@@ -33,6 +33,8 @@ import (
 const TokenPrefix = "hfjoin_"
 
 const (
+	// TokenLife is how long a token is valid, unless the operator chooses another time.
+	TokenLife = 15 * time.Minute
 	// TokenLifeMax is the longest time for which a token can be valid.
 	TokenLifeMax = 24 * time.Hour
 	tokensMax    = 32

@@ -146,8 +146,9 @@ func (a *app) caRevoke(dir *string) *cobra.Command {
 	return &cobra.Command{
 		Use:   "revoke SERIAL",
 		Short: "Revoke a certificate",
-		Long: `Revoke a certificate. Copy the file revoked.crl from the folder of the authority into the --identity folder of every
-program: within two seconds, each closes the connections of the revoked program and accepts no new ones.`,
+		Long: `Revoke a certificate, and all others for the same key. Copy the file revoked.crl from the folder of the authority into
+the --identity folder of every program: within two seconds, each closes the connections of the revoked program and accepts
+no new ones.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			authority, err := authority.Open(*dir)

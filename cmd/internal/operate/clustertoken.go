@@ -50,7 +50,7 @@ gives its holder the shop's secrets: pass it on like a password. See docs/operat
 			return a.Print(tokenOutput{token.Reveal(), expires.UTC()})
 		},
 	}
-	c.Flags().DurationVar(&valid, "valid", 15*time.Minute, "how long the token can be used")
+	c.Flags().DurationVar(&valid, "valid", join.TokenLife, "how long the token can be used")
 	c.Flags().BoolVar(&nodeOnly, "node-only", false,
 		"the machine runs no frontend, and gets neither the shop's secrets nor an operator's certificate")
 	return c

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -55,7 +56,7 @@ not needed, and MAIL only if there are several owners.`,
 	}
 	c.Flags().StringVar(&secretFile, "secret-file", "",
 		"the frontends' secret file; without it from "+clustersecret.Env)
-	c.Flags().DurationVar(&life, "valid", 15*time.Minute, "how long the link can be used")
+	c.Flags().DurationVar(&life, "valid", staff.LinkLife, "how long the link can be used")
 	return c
 }
 

@@ -358,17 +358,12 @@ func (a *Authority) List() ([]Issued, error) {
 	if err != nil {
 		return nil, err
 	}
-	files, err := filepath.Glob(filepath.Join(a.dir, issuedDir, "*.crt"))
+	all, err := a.issued()
 	if err != nil {
 		return nil, err
 	}
-	list := make([]Issued, 0, len(files))
-	for _, file := range files {
-		certs, err := readCerts(file)
-		if err != nil {
-			return nil, err
-		}
-		cert := certs[0]
+	list := make([]Issued, 0, len(all))
+	for _, cert := range all {
 		list = append(list, Issued{
 			Serial:  cert.SerialNumber.Text(16),
 			Name:    cert.URIs[0].String(),
@@ -381,21 +376,48 @@ func (a *Authority) List() ([]Issued, error) {
 	return list, nil
 }
 
-// Revoke adds an issued certificate to the revocation list. The revocation takes effect in a program once the new list
-// has been copied to that program's certificate folder.
+func (a *Authority) issued() (all []*x509.Certificate, err error) {
+	files, err := filepath.Glob(filepath.Join(a.dir, issuedDir, "*.crt"))
+	if err != nil {
+		return nil, err
+	}
+	for _, file := range files {
+		certs, err := readCerts(file)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, certs[0])
+	}
+	return all, nil
+}
+
+// Revoke adds an issued certificate to the revocation list, with all others for the same key: a renewal keeps the key, so
+// its holder could go on with an earlier or a later certificate. The revocation takes effect in a program once the new
+// list has been copied to that program's certificate folder.
 func (a *Authority) Revoke(serial string) error {
 	number, ok := new(big.Int).SetString(serial, 16)
 	if !ok {
 		return fmt.Errorf("%q is not a serial number", serial)
 	}
-	if _, err := os.Stat(a.issuedPath(number)); err != nil {
+	all, err := a.issued()
+	if err != nil {
+		return err
+	}
+	at := slices.IndexFunc(all, func(cert *x509.Certificate) bool { return cert.SerialNumber.Cmp(number) == 0 })
+	if at < 0 {
 		return fmt.Errorf("this authority has not issued a certificate with the serial number %s", serial)
 	}
 	revoked, err := a.revoked()
-	if err != nil || contains(revoked, number) {
+	if err != nil {
 		return err
 	}
-	return a.writeRevoked(append(revoked, x509.RevocationListEntry{SerialNumber: number, RevocationTime: time.Now()}))
+	for _, cert := range all {
+		hasSameKey := bytes.Equal(cert.RawSubjectPublicKeyInfo, all[at].RawSubjectPublicKeyInfo)
+		if hasSameKey && !contains(revoked, cert.SerialNumber) {
+			revoked = append(revoked, x509.RevocationListEntry{SerialNumber: cert.SerialNumber, RevocationTime: time.Now()})
+		}
+	}
+	return a.writeRevoked(revoked)
 }
 
 func contains(list []x509.RevocationListEntry, serial *big.Int) bool {

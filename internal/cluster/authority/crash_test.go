@@ -29,7 +29,8 @@ func crashAfter(t *testing.T, files int, change func() error) (crashed bool) {
 		files--
 		return atomicfile.Write(path, mode, content)
 	}
-	if err := change(); !crashed {
+	err := change()
+	if !crashed {
 		must(t, err)
 	}
 	return crashed

@@ -51,11 +51,11 @@ func (s *Service) InvitationOfLink(ctx context.Context, link string) (none organ
 
 // Invitations returns the open invitations of a session's person.
 func (s *Service) Invitations(ctx context.Context, session string) ([]organization.Invitation, error) {
-	mail, _, err := s.openSession(ctx, session)
+	state, _, err := s.openSession(ctx, session)
 	if err != nil {
 		return nil, err
 	}
-	return s.invitationsOf(ctx, mail)
+	return s.invitationsOf(ctx, state.Mail)
 }
 
 func (s *Service) invitationsOf(ctx context.Context, mail string) ([]organization.Invitation, error) {

@@ -54,7 +54,7 @@ func (s *Service) BeginMail(ctx context.Context, req *MailRequest) (MailResponse
 			}
 		}
 	}
-	state, err := s.sign(purposeOf(code), codeLifetime, signedState{Mail: mail})
+	state, err := s.sign(purposeOf(code), codeLifetime, s.beginSignIn(mail))
 	return MailResponse{State: state}, err
 }
 
@@ -73,7 +73,7 @@ func (s *Service) FinishMail(ctx context.Context, req *CodeRequest) (Session, er
 	if !ok {
 		return Session{}, errCode
 	}
-	return s.NewSession(ctx, state.Mail)
+	return s.finishSignIn(ctx, state)
 }
 
 // purposeOf returns the label under which the sign-in state is signed. The label includes the mailed code, so the

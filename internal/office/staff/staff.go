@@ -6,7 +6,7 @@
 // identity.SignUser). Nodes look up the role for each call, so a change of role takes effect at once.
 //
 // Frontends store nothing: the client keeps its own sign-in state, protected by a MAC. The directory remembers the
-// sessions that were signed out of.
+// sign-ins that were signed out of.
 package staff
 
 import (
@@ -62,6 +62,8 @@ const (
 	sessionLifetime = 12 * time.Hour
 	// codeLifetime is how long a mailed code is valid.
 	codeLifetime = 15 * time.Minute
+	// LinkLife is how long a sign-in link is valid, unless its maker chooses another time.
+	LinkLife = 15 * time.Minute
 	// pollTimeout is how long one request waits for the user to confirm the sign-in at the identity provider.
 	pollTimeout = 20 * time.Second
 )
@@ -95,8 +97,10 @@ func (s *Service) Available() error {
 type signedState struct {
 	Until int64  `json:"until"` // Unix seconds
 	Mail  string `json:"mail,omitempty"`
-	// Session tells a session from the person's others.
-	Session []byte `json:"session,omitempty"`
+	// SignIn and LastMs are the same in a sign-in's link or code and in all sessions that come from it, so that signing out
+	// ends them together. After LastMs, in Unix milliseconds, none of them can be valid.
+	SignIn []byte `json:"sign_in,omitempty"`
+	LastMs int64  `json:"last_ms,omitempty"`
 	// Organization and InvitedUntilMs tell an invitation from the person's others, and from one that replaces it.
 	Organization   string `json:"organization,omitempty"`
 	InvitedUntilMs int64  `json:"invited_until_ms,omitempty"`
@@ -144,18 +148,33 @@ var errNoRole = apierror.New(http.StatusForbidden, "no_role",
 
 // NewSession returns a session for a person whose mail address is verified.
 func (s *Service) NewSession(ctx context.Context, mail string) (Session, error) {
-	mail = strings.ToLower(mail)
-	roles, err := s.RolesOfAddress(ctx, mail)
-	if err != nil {
-		return Session{}, err
-	}
-	if ok, err := s.mayEnter(ctx, mail, len(roles)); !ok || err != nil {
-		return Session{}, cmp.Or[error](err, errNoRole)
-	}
+	return s.finishSignIn(ctx, s.beginSignIn(mail))
+}
+
+// beginSignIn returns the state of a new sign-in, for a link or a code that lives no longer than identity.StaffTokenLife.
+func (s *Service) beginSignIn(mail string) signedState {
 	var id [16]byte
 	_, _ = rand.Read(id[:]) // crypto/rand does not fail
-	session, err := s.sign(purposeSession, sessionLifetime, signedState{Mail: mail, Session: id[:]})
-	return Session{Session: session, ExpiresMs: s.Now().Add(sessionLifetime).UnixMilli(), Mail: mail, Roles: roles}, err
+	last := s.Now().Add(identity.StaffTokenLife + sessionLifetime)
+	return signedState{Mail: strings.ToLower(mail), SignIn: id[:], LastMs: last.UnixMilli()}
+}
+
+var errSignedOut = apierror.New(http.StatusForbidden, "sign_in_failed",
+	"this link or code has ended, because you have signed out since; ask for a new one")
+
+func (s *Service) finishSignIn(ctx context.Context, state signedState) (Session, error) {
+	roles, err := s.rolesOf(ctx, state)
+	if errors.Is(err, errSession) {
+		return Session{}, errSignedOut
+	} else if err != nil {
+		return Session{}, err
+	}
+	if ok, err := s.mayEnter(ctx, state.Mail, len(roles)); !ok || err != nil {
+		return Session{}, cmp.Or[error](err, errNoRole)
+	}
+	session, err := s.sign(purposeSession, sessionLifetime, state)
+	expires := s.Now().Add(sessionLifetime)
+	return Session{Session: session, ExpiresMs: expires.UnixMilli(), Mail: state.Mail, Roles: roles}, err
 }
 
 var errSession = apierror.New(http.StatusUnauthorized, "session_expired",
@@ -167,25 +186,30 @@ func (s *Service) Roles(ctx context.Context, session string) ([]holdfast.User, e
 	return roles, err
 }
 
-// openSession returns the address and the roles of a session that has neither expired nor been signed out of.
-func (s *Service) openSession(ctx context.Context, token string) (mail string, _ []holdfast.User, _ error) {
-	session, ok := s.parseSession(token)
+// openSession returns the state and the roles of a session that has neither expired nor been signed out of.
+func (s *Service) openSession(ctx context.Context, session string) (signedState, []holdfast.User, error) {
+	state, ok := s.verify(purposeSession, session)
 	if !ok {
-		return "", nil, errSession
+		return signedState{}, nil, errSession
 	}
-	answer, err := conn.AskDirectory(ctx, s.Client, query.Session, session)
-	if answer.Ended {
-		return "", nil, errSession
-	}
-	return session.Mail, answer.Roles, err
+	roles, err := s.rolesOf(ctx, state)
+	return state, roles, err
 }
 
-func (s *Service) parseSession(token string) (session organization.Session, ok bool) {
-	state, ok := s.verify(purposeSession, token)
-	if !ok || len(state.Session) != len(session.ID) {
-		return session, false
+// rolesOf returns errSession if the person has signed out of this sign-in.
+func (s *Service) rolesOf(ctx context.Context, state signedState) ([]holdfast.User, error) {
+	answer, err := conn.AskDirectory(ctx, s.Client, query.Session, state.session())
+	if answer.Ended {
+		return nil, errSession
 	}
-	return organization.Session{Mail: state.Mail, ID: [16]byte(state.Session), UntilMs: state.Until * 1000}, true
+	return answer.Roles, err
+}
+
+// session returns the name by which the directory knows a sign-in.
+func (state signedState) session() organization.Session {
+	session := organization.Session{Mail: state.Mail, UntilMs: state.LastMs}
+	copy(session.ID[:], state.SignIn)
+	return session
 }
 
 // SignOutRequest names the session that ends.
@@ -193,20 +217,16 @@ type SignOutRequest struct {
 	Session string `json:"session"`
 }
 
-// SignOut ends a session and every copy of it, on all frontends. The person's other sessions go on. It succeeds for a
-// session that is not valid, because nothing is left to do.
+// SignOut ends a session on all frontends, with every copy of it and the link or the code that it came from. The person's
+// other sign-ins go on. It succeeds for a session that is not valid, because nothing is left to do.
 func (s *Service) SignOut(ctx context.Context, req *SignOutRequest) (none struct{}, _ error) {
-	switch _, err := s.Roles(ctx, req.Session); {
-	case errors.Is(err, errSession): // a repeat writes nothing into the log
+	state, _, err := s.openSession(ctx, req.Session)
+	if errors.Is(err, errSession) { // a repeat writes nothing into the log
 		return none, nil
-	case err != nil:
+	} else if err != nil {
 		return none, err
 	}
-	session, ok := s.parseSession(req.Session)
-	if !ok { // it has just expired
-		return none, nil
-	}
-	return none, conn.Of(s.Client).SubmitToDirectory(ctx, &command.EndSession{Session: session})
+	return none, conn.Of(s.Client).SubmitToDirectory(ctx, &command.EndSession{Session: state.session()})
 }
 
 // RolesOfAddress returns the current roles of a mail address, which the caller has verified.
@@ -261,10 +281,10 @@ func (s *Service) noteKeyUse(ctx context.Context, key holdfast.User) {
 	_ = conn.Of(s.Client).SubmitToDirectory(ctx, &command.NoteKeyUse{Organization: key.Organization, Mail: key.Mail})
 }
 
-// Link returns a sign-in token for a mail address, to be passed to FinishLink. lifetime is how long the token is valid.
-// Link uses only Identity, AddMAC and Now from the Config.
+// Link returns a sign-in token for a mail address, to be passed to FinishLink. lifetime is how long the token is valid,
+// at most identity.StaffTokenLife. Link uses only Identity, AddMAC and Now from the Config.
 func (s *Service) Link(mail string, lifetime time.Duration) (string, error) {
-	return s.sign(purposeLink, lifetime, signedState{Mail: mail})
+	return s.sign(purposeLink, min(lifetime, identity.StaffTokenLife), s.beginSignIn(mail))
 }
 
 var errLink = apierror.New(http.StatusForbidden, "sign_in_failed", "this link is wrong or too old; ask for a new one")
@@ -275,5 +295,5 @@ func (s *Service) FinishLink(ctx context.Context, link string) (Session, error) 
 	if !ok {
 		return Session{}, errLink
 	}
-	return s.NewSession(ctx, state.Mail)
+	return s.finishSignIn(ctx, state)
 }

@@ -120,7 +120,7 @@ func IsPerson(address string) bool { return !strings.HasSuffix(address, ".invali
 type Session struct {
 	Mail    string   `cbor:"1,keyasint,omitzero"`
 	ID      [16]byte `cbor:"2,keyasint,omitzero"` // random
-	UntilMs int64    `cbor:"3,keyasint,omitzero"` // when it expires, in Unix milliseconds
+	UntilMs int64    `cbor:"3,keyasint,omitzero"` // when all its tokens have expired, in Unix milliseconds
 }
 
 // Invitation offers a role to the person with a mail address. It has no secret: the person answers with the signed

@@ -106,6 +106,11 @@ func Start(cfg Config, fail func(error)) *Cluster {
 			Version:      "test",
 			OffloadAfter: -1,
 		},
+		Configure: func(_ int, n *node.Config) {
+			if cfg.Identity != nil {
+				n.OnRemovals = cfg.Identity.AddRemovals
+			}
+		},
 		ConfigureServer: func(i int, server *rpc.Config) {
 			server.Identity = cfg.Identity
 			server.ServerOptions = c.faults.interceptors(i)

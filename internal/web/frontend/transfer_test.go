@@ -161,7 +161,7 @@ func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 	token := bobs[strings.Index(bobs, "?"):]
 	for path, status := range map[string]int{"/o/" + w.order.String() + token: 404, "/o/" + w.order.String() + "-1" + token: 401,
 		below(bobs, "/tickets/1"): 404, below(bobs, "/pay"): 404, apiOf(bobs, ""): 404} {
-		b.get(s, path).want(status)
+		newBrowser(t).get(s, path).want(status)
 	}
 
 	// Bob finds the ticket again, is on the guest list, and passes it on.
