@@ -56,7 +56,8 @@ type running struct {
 	url     string
 	shopKey []byte // of the outside shop
 
-	secret atomic.Pointer[secretfile.Set]
+	secret, masterKeys atomic.Pointer[secretfile.Set]
+
 	ahead  atomic.Int64 // of the frontends' clock
 	serial atomic.Int64
 
@@ -74,7 +75,8 @@ func newEmptySite(t *testing.T) *site {
 	r := &running{owner: t, cluster: testcluster.New(t, testcluster.Config{}), shopKey: []byte(newSecret())}
 	r.cluster.SetWall(time.Now())
 	r.client = r.cluster.Client()
-	r.vault = person.NewVault(person.RandomMasterKeys(), person.StoreOf(r.client))
+	r.masterKeys.Store(&secretfile.Set{Secrets: []secretfile.Secret{randomSecret()}})
+	r.vault = person.NewVault(person.NewMasterKeys(r.masterKeys.Load), person.StoreOf(r.client))
 	r.secrets = clustersecret.Following(r.secret.Load)
 	r.replaceSecret()
 	return &site{T: t, running: r}
@@ -106,9 +108,12 @@ func (r *running) now() time.Time { return time.Now().Add(time.Duration(r.ahead.
 func (r *running) wait(d time.Duration) { r.ahead.Add(int64(d)) }
 
 func (r *running) replaceSecret() {
-	var secret secretfile.Secret
+	r.secret.Store(&secretfile.Set{Secrets: []secretfile.Secret{randomSecret()}})
+}
+
+func randomSecret() (secret secretfile.Secret) {
 	rand.Read(secret[:])
-	r.secret.Store(&secretfile.Set{Secrets: []secretfile.Secret{secret}})
+	return secret
 }
 
 // unique returns a name that no earlier call has returned.
@@ -117,9 +122,8 @@ func (r *running) unique(prefix string) string { return fmt.Sprint(prefix, r.ser
 func (r *running) newAddress() string { return r.unique("person") + "@example.org" }
 
 func newSecret() string {
-	secret := make([]byte, 32)
-	rand.Read(secret)
-	return hex.EncodeToString(secret)
+	secret := randomSecret()
+	return hex.EncodeToString(secret[:])
 }
 
 // load creates an event and opens its sale. change may be nil.
@@ -212,7 +216,8 @@ func (s *site) find(text, pattern string) string {
 
 // operator returns a caller with an operator's rights.
 func (s *site) operator(organization string) organizer.Caller {
-	return operation.New(operation.Config{DataClient: s.client, Vault: s.vault}).AsOperator(organization)
+	cfg := operation.Config{DataClient: s.client, Vault: s.vault, Webhooks: webhook.Config{AllowPrivate: true}}
+	return operation.New(cfg).AsOperator(organization)
 }
 
 // as returns a caller that sends a session or an API key.

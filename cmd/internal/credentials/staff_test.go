@@ -3,6 +3,9 @@ package credentials
 import (
 	"context"
 	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"slices"
 	"strings"
@@ -13,12 +16,12 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
+	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
-	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/officehttp"
 	"github.com/holdfast-db/holdfast/rpc/identity"
@@ -33,6 +36,7 @@ func init() {
 	onSite["API key"] = apiKey
 	onSite["read-only link"] = readOnlyLink
 	onSite["setup link"] = setupLink
+	onSite["webhook's secret"] = webhookSecret
 	inVirtualTime["user token"] = userToken
 }
 
@@ -58,7 +62,7 @@ func (c colleague) remove() {
 
 // link returns the token of a sign-in link.
 func (c colleague) link() string {
-	address, err := officehttp.DashboardLink(c.secrets, nil, "", c.Mail, 15*time.Minute)
+	address, err := officehttp.DashboardLink(c.secrets, nil, "", c.Mail, staff.LinkLife)
 	must(c, err)
 	return strings.TrimPrefix(address, "/dashboard/signin/")
 }
@@ -68,6 +72,8 @@ func (c colleague) signIn() *browser {
 	b.get("/dashboard/signin/" + c.link())
 	return b
 }
+
+func (b *browser) signOut() { b.press("/dashboard/", "/dashboard/signout") }
 
 func (b *browser) session() string { return b.cookies[dashboard.SessionCookie] }
 
@@ -132,6 +138,11 @@ func staffsSignInCode(s *site) credential {
 		return b.session() != ""
 	}
 	state, code := begin()
+	signOut := func() {
+		b := s.newBrowser()
+		b.submit("/dashboard/signin/code", "state", state, "code", code)
+		b.signOut()
+	}
 	return credential{
 		secret: code,
 		works:  func(secret string) bool { return signsIn(state, secret) },
@@ -139,7 +150,7 @@ func staffsSignInCode(s *site) credential {
 			other, _ := begin()
 			return signsIn(other, code)
 		}},
-		endings: map[string]func(){"removal": c.remove, "a new secret": s.replaceSecret},
+		endings: map[string]func(){"signing out": signOut, "removal": c.remove, "a new secret": s.replaceSecret},
 	}
 }
 
@@ -152,11 +163,21 @@ func (s *site) signsIn(link string) bool {
 func staffsSignInLink(s *site) credential {
 	c := s.addUser("acme", holdfast.RoleViewer)
 	link := c.link()
+	signOut := func() {
+		b := s.newBrowser()
+		b.get("/dashboard/signin/" + link)
+		other := s.newBrowser()
+		other.get("/dashboard/signin/" + link)
+		b.signOut()
+		if s.opensDashboard(other.session()) {
+			s.Error("another session of this link goes on")
+		}
+	}
 	return credential{
 		secret:  link,
 		works:   s.signsIn,
 		never:   map[string]func() bool{"the API": func() bool { return s.opensAPI(link, "/events/gala") }},
-		endings: map[string]func(){"removal": c.remove, "a new secret": s.replaceSecret},
+		endings: map[string]func(){"signing out": signOut, "removal": c.remove, "a new secret": s.replaceSecret},
 	}
 }
 
@@ -171,7 +192,7 @@ func staffsSession(s *site) credential {
 		endings: map[string]func(){
 			"signing out": func() {
 				onPhone := c.signIn().session()
-				b.press("/dashboard/", "/dashboard/signout")
+				b.signOut()
 				s.start(nil) // the copy goes to another frontend
 				if !s.opensDashboard(onPhone) {
 					s.Error("the person's other session has ended too")
@@ -281,6 +302,50 @@ func readOnlyLink(s *site) credential {
 	}
 }
 
+func webhookSecret(s *site) credential {
+	maker := s.addUser(s.unique("hooked"), holdfast.RoleOwner) // an organization has only a few webhooks
+	event := s.load(s.unique("told"), func(e *eventspec.Spec) { e.Organization = maker.Organization })
+	order := s.newBrowser().buyAt(event.Name).id
+	type message struct {
+		header http.Header
+		body   []byte
+	}
+	received := make(chan message, 1)
+	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body) // a part of it has no valid signature
+		received <- message{r.Header, body}
+	}))
+	s.Cleanup(receiver.Close)
+	create := func() organizer.Webhook {
+		hook := do(s, maker.caller(), organizer.CreateWebhook, organizer.WebhookSettings{URL: receiver.URL})
+		paid := organization.Delivery{Message: "msg_1", Event: event.ID, Order: order, Topic: holdfast.NotificationPaid}
+		must(s, conn.Of(s.client).SubmitToDirectory(s.Context(),
+			&command.RecordDelivery{Organization: maker.Organization, Webhook: hook.ID, Delivery: paid}))
+		return hook
+	}
+	operator := s.operator(maker.Organization)
+	signs := func(hook organizer.Webhook, secret string) bool {
+		_, err := organizer.Redeliver.Call(s.Context(), operator, organizer.DeliveryRef{Webhook: hook.ID, Delivery: "msg_1"})
+		if err != nil {
+			return false
+		}
+		m := <-received
+		_, err = webhook.Verify(secret, m.header, m.body, time.Now())
+		return err == nil
+	}
+	hook := create()
+	return credential{
+		secret: hook.Secret,
+		works:  func(secret string) bool { return signs(hook, secret) },
+		never:  map[string]func() bool{"another webhook": func() bool { return signs(create(), hook.Secret) }},
+		endings: map[string]func(){
+			"deleting the webhook": func() { do(s, operator, organizer.DeleteWebhook, organizer.WebhookRef{Webhook: hook.ID}) },
+			"its maker's removal":  maker.remove,
+			"its maker's demotion": func() { maker.setRole(holdfast.RoleBoxOffice) },
+		},
+	}
+}
+
 // setupLink has a site of its own, because the link needs one without users.
 func setupLink(shared *site) credential {
 	s := newEmptySite(shared.T)
@@ -309,29 +374,12 @@ func setupLink(shared *site) credential {
 }
 
 func userToken(t *testing.T) credential {
-	ca, err := authority.Create(t.TempDir(), "tickets.example.org")
-	must(t, err)
-	issue := func(role identity.Role) *identity.Identity {
-		dir := t.TempDir()
-		_, err := ca.Issue(role, "n1", dir, day)
-		must(t, err)
-		i, err := identity.Load(dir, nil)
-		must(t, err)
-		t.Cleanup(func() { i.Close() })
-		return i
-	}
-	cluster := testcluster.New(t, testcluster.Config{Identity: issue(identity.Member)})
-	asOperator := client.WithCredentials(issue(identity.Operator).ClientCredentials())
-	load := func(organization string) holdfast.EventRef {
-		return cluster.LoadEvent(eventspec.Spec{Name: organization, Organization: organization, Currency: "eur",
-			Tiers:    []eventspec.Tier{{Name: "all"}},
-			Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 1}}}, asOperator)
-	}
-	own := load("acme")
-	operator := conn.Of(cluster.Client(asOperator))
+	cluster := newSecured(t)
+	own := cluster.event
+	operator := conn.Of(cluster.as(cluster.operator))
 	user := holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleViewer}
 	must(t, operator.SubmitToDirectory(t.Context(), &command.PutUser{User: user}))
-	settlement := issue(identity.Settlement)
+	settlement := load(t, cluster.issue(cluster.ca, identity.Settlement, "f1", day))
 	token, _, err := settlement.SignUser(user)
 	must(t, err)
 	as := func(token string) *client.Client {
@@ -349,7 +397,7 @@ func userToken(t *testing.T) credential {
 			"more than the role": func() bool {
 				return !errors.Is(conn.Of(as(token)).Send(t.Context(), own, &command.SetSale{State: holdfast.SalePaused}), holdfast.Denied)
 			},
-			"another organization": func() bool { return reads(token, load("rival")) },
+			"another organization": func() bool { return reads(token, cluster.loadEvent("rival")) },
 		},
 		endings: map[string]func(){"removal": func() {
 			user.Role = holdfast.NoRole

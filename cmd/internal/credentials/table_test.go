@@ -1,8 +1,11 @@
 package credentials
 
 import (
+	"io/fs"
 	"maps"
 	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -40,10 +43,14 @@ type row struct {
 	never, endings []string
 }
 
-func readTable(t *testing.T) (rows []row) {
+func readPage(t *testing.T) string {
 	text, err := os.ReadFile("../../../docs/reference/credentials.md")
 	must(t, err)
-	for line := range strings.Lines(string(text)) {
+	return string(text)
+}
+
+func readTable(t *testing.T) (rows []row) {
+	for line := range strings.Lines(readPage(t)) {
 		if !strings.HasPrefix(line, "| ") || strings.HasPrefix(line, "| credential |") {
 			continue
 		}
@@ -177,6 +184,28 @@ func TestNoCredentialWorksInThePlaceOfAnother(t *testing.T) {
 				t.Errorf("the %s works as %s", other, name)
 			}
 		}
+	}
+}
+
+func TestThePageNamesEveryCookie(t *testing.T) {
+	page := readPage(t)
+	cookie := regexp.MustCompile(`(?i)cookie\w* += "(hf_\w+)"`)
+	found := 0
+	must(t, filepath.WalkDir("../../../internal", func(path string, _ fs.DirEntry, err error) error {
+		if err != nil || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") {
+			return err
+		}
+		source, err := os.ReadFile(path)
+		for _, match := range cookie.FindAllStringSubmatch(string(source), -1) {
+			found++
+			if !strings.Contains(page, "`"+match[1]+"`") && !strings.Contains(page, "`"+match[1]+"…`") {
+				t.Errorf("the page lacks the cookie %s of %s", match[1], path)
+			}
+		}
+		return err
+	}))
+	if found < 10 {
+		t.Errorf("only %d cookies were found", found)
 	}
 }
 
