@@ -103,17 +103,18 @@ func (l *EventList) runLookup(shared *lookup) {
 		}
 		return nil
 	})
-	if !slices.ContainsFunc(names, func(name string) bool { return shared.events[name].ID == 0 }) {
-		return
-	}
 	if leaderErr != nil {
 		shared.missErr = errNoLeader(leaderErr)
 		return
 	}
-	l.missedAt = time.Now()
 	shared.missErr = apierror.NotFound("event")
-	// The name may be that of a new show, which the caller will look for in the list.
-	l.readLock <- struct{}{}
-	l.update()
-	<-l.readLock
+	if slices.ContainsFunc(names, func(name string) bool { return shared.events[name].ID == 0 }) {
+		l.missedAt = time.Now()
+	}
+	// Any other name than that of an offloaded event is that of a new event, or may be that of a new show.
+	if slices.ContainsFunc(names, func(name string) bool { return shared.events[name].OffloadedAt.IsZero() }) {
+		l.readLock <- struct{}{}
+		l.update()
+		<-l.readLock
+	}
 }
