@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/accesscode"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/seating"
 )
 
@@ -227,20 +228,22 @@ func (e *event) codeView(c accesscode.Code) holdfast.Code {
 	return holdfast.Code{Code: c.Hash, CodeTerms: c.CodeTerms, Uses: c.Uses, Outcome: codeOutcome(&c, e.phaseIndex)}
 }
 
-// Codes returns the access codes of an event in the order of creation.
-func (sv *StateView) Codes(event holdfast.EventID) iter.Seq[holdfast.Code] {
+// Codes returns a range of the access codes of an event, in the order of creation.
+func (sv *StateView) Codes(event holdfast.EventID, q query.Range) iter.Seq[holdfast.Code] {
 	return func(yield func(holdfast.Code) bool) {
 		e := sv.event(event)
 		if e == nil {
 			return
 		}
 		var elsewhere map[holdfast.AccessCode]uint32
-		for found := range sv.state.accessCodes.OfEvent(e.index) {
+		count := uint32(0)
+		for found := range sv.state.accessCodes.OfEvent(e.index, q.From) {
 			if elsewhere == nil {
 				elsewhere = sv.codeUsesOnOtherDates(e)
 			}
 			found.Uses += elsewhere[found.Hash]
-			if !yield(e.codeView(found)) {
+			count++
+			if !yield(e.codeView(found)) || count == q.Limit {
 				return
 			}
 		}

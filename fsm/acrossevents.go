@@ -38,13 +38,16 @@ func (s *state) indexNewOrder(slot uint32) {
 // too. For an event in memory, Machine.orderByCode finds those, which saves each sale the work.
 func (s *state) indexOf(e *event, offloaded bool) *orderindex.Index {
 	x := new(orderindex.New())
+	x.LastChange = e.life.ArrivalChange
 	if len(e.orders) > 0 {
 		x.AddEvent(e.spec.Organization, e.id)
 	}
 	for position, slot := range e.orders {
 		o := s.orders.At(slot)
 		name := orderindex.Order{Event: e.id, Position: uint32(position)}
-		x.AddChange(e.spec.Organization, e.placeInFeed(o, name))
+		if o.Change > e.life.ArrivalChange { // earlier changes stay in the feed of the shard that made them
+			x.AddChange(e.spec.Organization, orderindex.Change{Number: o.Change, Order: name})
+		}
 		s.indexAddresses(x, o, name)
 		s.indexSale(x, e, o)
 		details := s.detailsOf(o)
@@ -189,7 +192,7 @@ func (s *state) indexForOffload(e *event) indexedEvent {
 
 func (x *indexedEvent) write(f *frame.Writer) {
 	for _, name := range []string{x.show.Organization, x.show.Name, x.name, x.timeZone, string(x.currency)} {
-		orderindex.WriteName(f, name)
+		f.Text(name)
 	}
 	f.Record()
 	f.Bool(x.test)
@@ -199,7 +202,7 @@ func (x *indexedEvent) write(f *frame.Writer) {
 
 func (x *indexedEvent) read(f *frame.Reader) {
 	for _, name := range []*string{&x.show.Organization, &x.show.Name, &x.name, &x.timeZone, (*string)(&x.currency)} {
-		*name = orderindex.ReadName(f)
+		*name = f.Text(eventspec.DetailBytesMax)
 	}
 	x.test = f.Bool()
 	x.orders = int(f.U32())

@@ -173,7 +173,7 @@ func (m *Machine) MayHaveOrdersOf(event holdfast.EventID, mail holdfast.MailHash
 	return false
 }
 
-// answerOrderChanges does not wait for an event that is moving: its orders enter the feed of its new shard.
+// answerOrderChanges does not wait for an event that is moving: its changes stay in this shard's feed.
 func answerOrderChanges(m *Machine, c *query.Call, q query.ChangesRequest) (changes []query.OrderChange, _ error) {
 	after := orderindex.Change{Number: q.After.Number, Order: orderindex.Order{Event: q.After.Event,
 		Position: q.After.Position}}

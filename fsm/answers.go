@@ -8,7 +8,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
-	"github.com/holdfast-db/holdfast/internal/state/auditlog"
 )
 
 // This file has the functions that answer the reads of package query from a shard's state. The node has authorized the
@@ -152,12 +151,13 @@ const (
 	// and sales.
 	ordersPerPage = 128
 	// personBytesPerPage splits a page of orders further, because one buyer's personal data can take up to 16 KiB.
-	personBytesPerPage = 1 << 20
-	codesPerPage       = 2000
-	paymentsPerPage    = 1000
-	effectsPerPage     = 1000
-	scansPerPage       = 500
-	joinBatchesPerPage = 1000
+	personBytesPerPage   = 1 << 20
+	codesPerPage         = 2000
+	paymentsPerPage      = 1000
+	effectsPerPage       = 1000
+	doorTicketsPerPage   = 500
+	personMatchesPerPage = 2000
+	joinBatchesPerPage   = 1000
 )
 
 // viewAnswers run on a copy-on-write view, while the shard goes on.
@@ -176,7 +176,10 @@ var viewAnswers = query.Table(
 		func(sv *StateView, c *query.Call, q query.OrdersRequest, send func([]holdfast.Order) error) error {
 			orders := sv.Orders(c.Event)
 			if q.Code != nil {
-				withCode := sv.state.accessCodes.HoldsWith(*q.Code)
+				withCode := sv.state.accessCodes.HoldsWith(sv.event(c.Event).index, *q.Code)
+				if len(withCode) == 0 {
+					return send(nil)
+				}
 				orders = sv.ordersWhere(c.Event, func(o *orderRecord) bool {
 					return withCode[sv.state.holds.At(o.Hold).ID]
 				})
@@ -184,26 +187,29 @@ var viewAnswers = query.Table(
 			return query.InPages(orders, ordersPerPage, nil, send)
 		}),
 
-	query.Pages(query.Report, func(sv *StateView, c *query.Call, _ query.None, send func(query.OrderPage) error) error {
-		return query.InPages(sv.Orders(c.Event), ordersPerPage, nil, func(orders []holdfast.Order) error {
-			return send(query.OrderPage{Orders: orders})
-		})
+	query.Pages(query.Report, func(sv *StateView, c *query.Call, q query.Range, send func(query.OrderPage) error) error {
+		return sv.sendOrders(c.Event, q, false, c.Pause, send)
 	}),
 
 	query.Pages(query.ReportWithPersons,
-		func(sv *StateView, c *query.Call, _ query.None, send func(query.OrderPage) error) error {
-			return sv.sendWithPersons(c.Event, c.Pause, send)
+		func(sv *StateView, c *query.Call, q query.Range, send func(query.OrderPage) error) error {
+			return sv.sendOrders(c.Event, q, true, c.Pause, send)
+		}),
+
+	query.Pages(query.PersonsOf,
+		func(sv *StateView, c *query.Call, q query.PersonsOfRequest, send func([]query.PersonMatch) error) error {
+			matches := sv.state.personsOf(sv.event(c.Event), q.MailHash)
+			return query.InPages(slices.Values(matches), personMatchesPerPage, nil, send)
 		}),
 
 	query.Pages(query.DoorList,
 		func(sv *StateView, c *query.Call, _ query.None, send func([]holdfast.DoorTicket) error) error {
-			return query.InPages(sv.DoorList(c.Event), scansPerPage, nil, send)
+			return query.InPages(sv.DoorList(c.Event), doorTicketsPerPage, nil, send)
 		}),
 
-	query.Pages(query.Scans,
-		func(sv *StateView, c *query.Call, q query.ScansRequest, send func([]holdfast.Scan) error) error {
-			return query.InPages(sv.Scans(c.Event, q.OnlyConflicts), scansPerPage, nil, send)
-		}),
+	query.Answer(query.Scans, func(sv *StateView, c *query.Call, q query.ScansRequest) (query.ScanPage, error) {
+		return sv.Scans(c.Event, q, c.Pause), nil
+	}),
 
 	query.Answer(query.Attendance, func(sv *StateView, c *query.Call, _ query.None) (holdfast.Attendance, error) {
 		return sv.Attendance(c.Event), nil
@@ -211,8 +217,8 @@ var viewAnswers = query.Table(
 
 	query.Answer(query.OrderFeed, answerOrderFeed),
 
-	query.Pages(query.Codes, func(sv *StateView, c *query.Call, _ query.None, send func([]holdfast.Code) error) error {
-		return query.InPages(sv.Codes(c.Event), codesPerPage, nil, send)
+	query.Pages(query.Codes, func(sv *StateView, c *query.Call, q query.Range, send func([]holdfast.Code) error) error {
+		return query.InPages(sv.Codes(c.Event, q), codesPerPage, nil, send)
 	}),
 
 	query.Pages(query.DrawRecord, func(sv *StateView, c *query.Call, _ query.None, send func(draw.Record) error) error {
@@ -257,11 +263,6 @@ var viewAnswers = query.Table(
 			return query.EffectPage{Effects: effects[:effectsPerPage], Next: effects[effectsPerPage].ID}, nil
 		}
 		return query.EffectPage{Effects: effects}, nil
-	}),
-
-	query.Pages(query.Audit, func(sv *StateView, c *query.Call, _ query.None, send func(query.AuditPage) error) error {
-		ofOthers := func(r *auditlog.Record) bool { return command.EventOf(r.Command) != c.Event }
-		return query.AuditPages(slices.DeleteFunc(sv.Audit(), ofOthers), send)
 	}),
 )
 
@@ -326,13 +327,16 @@ func (sv *StateView) ordersOfAddress(id holdfast.EventID, q query.OrdersOfReques
 	}
 }
 
-// sendWithPersons sends the orders of an event with the personal data of their buyers and holders, in pages of at most
-// ordersPerPage orders and about personBytesPerPage. It calls step for each order.
-func (sv *StateView) sendWithPersons(id holdfast.EventID, step func(), send func(query.OrderPage) error) error {
+// sendOrders sends a range of the orders of an event, if wanted with the personal data of their buyers and holders, in
+// pages of at most ordersPerPage orders and about personBytesPerPage. It calls step for each order.
+func (sv *StateView) sendOrders(id holdfast.EventID, q query.Range, withPersons bool, step func(),
+	send func(query.OrderPage) error) error {
 	s := &sv.state
+	slots := sv.event(id).orders
+	first, end := q.Within(len(slots))
 	var page query.OrderPage
 	size := 0
-	for slot, record := range s.ordersOf(sv.event(id)) {
+	for slot, record := range s.orders.Each(slots[first:end]) {
 		if len(page.Orders) == ordersPerPage || size >= personBytesPerPage {
 			if err := send(page); err != nil {
 				return err
@@ -342,8 +346,11 @@ func (sv *StateView) sendWithPersons(id holdfast.EventID, step func(), send func
 		}
 		step()
 		o := s.orderView(slot)
-		buyer := s.buyerOf(record)
 		page.Orders = append(page.Orders, o)
+		if !withPersons {
+			continue
+		}
+		buyer := s.buyerOf(record)
 		page.Persons = append(page.Persons, buyer)
 		size += len(buyer)
 		for _, t := range o.Tickets {

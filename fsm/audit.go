@@ -79,5 +79,8 @@ func (e *event) queueSetting(change holdfast.QueueChange) command.Command {
 	return nil
 }
 
-// Audit returns the latest records of the audit log, oldest first. The caller must not modify them.
-func (sv *StateView) Audit() []*auditlog.Record { return sv.state.audit.Records() }
+// Audit returns records of the audit log, as auditlog.Log.OfEvent does, and whether the shard has the event. That may be
+// offloaded.
+func (m *Machine) Audit(id holdfast.EventID, fromMs int64, limit uint32) (_ []*auditlog.Record, found bool) {
+	return m.state.audit.OfEvent(id, fromMs, limit), m.event(id) != nil || m.Cold(id) != nil
+}

@@ -63,7 +63,7 @@ func (s *shard) read(row *query.Row, request any) (steps int) {
 func TestReadsDoNotStepThroughOtherEvents(t *testing.T) {
 	s := besideOrders(t, 300)
 	equal(t, "steps of the order feed", s.read(query.OrderFeed.Row, &query.FeedRequest{Limit: 50}), 20)
-	equal(t, "steps of the report", s.read(query.ReportWithPersons.Row, &query.None{}), 20)
+	equal(t, "steps of the report", s.read(query.ReportWithPersons.Row, &query.Range{}), 20)
 
 	view := s.m.StateView()
 	defer view.Release()

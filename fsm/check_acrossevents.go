@@ -31,6 +31,14 @@ func (c *checker) checkAcrossEvents() {
 			"the index across events has changed for the offloaded %s", cold.Event)
 		delete(digests, cold.Event)
 	}
+	for change := range s.orderIndex.Departed() {
+		isPast := change.Number <= s.orderIndex.LastChange
+		if e := c.event(change.Event); e != nil {
+			isPast = change.Number < e.life.ArrivalChange && int(change.Position) < len(e.orders)
+		}
+		c.require(isPast && s.moves.Of(change.Event).Number != 0, RuleIndex,
+			"the feed has kept a change of %s that no move explains", change.Event)
+	}
 	c.require(len(digests) == 0, RuleIndex, "the index across events has %d events of other shards", len(digests))
 }
 

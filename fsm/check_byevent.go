@@ -41,6 +41,7 @@ func (c *checker) checkByEvent() {
 		manualRefunds[e] = append(manualRefunds[e], uint32(i))
 	}
 	c.checkShowIndexes()
+	c.require(s.audit.IndexesAreRight(), RuleIndex, "the indexes of the audit log are wrong")
 	for _, e := range s.events {
 		c.require(slices.Equal(e.manualRefunds, manualRefunds[e]), RuleIndex,
 			"%s has a wrong list of manual refunds", e.id)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/container"
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
@@ -22,6 +23,7 @@ type scanRecord struct {
 	AtMs      int64
 	Ticket    holdfast.TicketRef
 	Previous  uint32 // slot of the ticket's scan that arrived before this one; derived
+	OfTicket  uint32 // slot in state.tickets, or 0 unless Known; derived
 	Author    uint16 // see event.cashierNumber
 	Verdict   holdfast.Verdict
 	Known     bool // the event had the ticket, so the scan is in that ticket's list
@@ -204,6 +206,7 @@ func (e *event) repeatScan(slot uint32, c *command.Scan) holdfast.Outcome {
 // linkScan adds a scan to the index and, unless ticket is 0, to the list of its ticket.
 func (m *Machine) linkScan(e *event, slot, ticket uint32) {
 	e.scanByID.Add(container.HashID(m.hashSeed, e.scans.At(slot).ID), slot)
+	e.scans.Edit(slot).OfTicket = ticket
 	if ticket != 0 {
 		t := m.state.tickets.Edit(ticket)
 		if t.LastScan >= slot { // the list is being rebuilt, and this is its first scan
@@ -268,26 +271,22 @@ func (m *Machine) addScanToResult(event holdfast.EventID, id holdfast.ScanID, ou
 		return
 	}
 	if slot := m.findScan(e, id); slot != 0 {
-		var t *ticketRecord
-		if _, ticket := m.findScannedTicket(e, e.scans.At(slot).Ticket); ticket != 0 && e.scans.At(slot).Known {
-			t = m.state.tickets.At(ticket)
-		}
-		v, _ := e.scanView(slot, t)
+		v, _ := m.state.scanView(e, slot)
 		m.output.result.Scan = &v
 	}
 }
 
-// scanView describes a scan of the ticket t, which is nil if it is unknown. surplus is true for an entry too many: of
-// two entries that conflict, that is the later one.
-func (e *event) scanView(slot uint32, t *ticketRecord) (v holdfast.Scan, surplus bool) {
+// scanView describes a scan. surplus is true for an entry too many: of two entries that conflict, that is the later one.
+func (s *state) scanView(e *event, slot uint32) (v holdfast.Scan, surplus bool) {
 	x := e.scans.At(slot)
 	v = holdfast.Scan{ID: x.ID, Ticket: x.Ticket, Door: x.door(), Out: x.Out, At: holdfast.WallTime(x.AtMs),
 		Author: e.cashier(x.Author), Verdict: x.Verdict, Offline: x.Offline, Undone: x.Undone}
 	surplus = x.Offline && !x.Out && !x.Undone && !x.Verdict.Passes()
 	v.Conflict = surplus
-	if t == nil {
+	if x.OfTicket == 0 {
 		return v, surplus
 	}
+	t := s.tickets.At(x.OfTicket)
 	v.Known = true
 	v.Seat = t.Seat
 	v.Type = t.Type
@@ -334,18 +333,24 @@ func (sv *StateView) DoorList(id holdfast.EventID) iter.Seq[holdfast.DoorTicket]
 	}
 }
 
-// Scans returns the scans of an event, which must exist, the last to arrive first. With onlyConflicts, it returns only
-// the entries too many.
-func (sv *StateView) Scans(id holdfast.EventID, onlyConflicts bool) iter.Seq[holdfast.Scan] {
-	return func(yield func(holdfast.Scan) bool) {
-		e := sv.event(id)
-		tickets := sv.state.ticketsByScan(e)
-		for slot := uint32(e.scans.Slots()); slot > 0; slot-- {
-			if v, surplus := e.scanView(slot, tickets[slot]); (surplus || !onlyConflicts) && !yield(v) {
-				return
-			}
+// Scans returns a page of the scans of an event, which must exist. The slot of a scan serves as a cursor, because scans
+// are never deleted, and each event numbers its own. For conflicts, it looks at all scans until the page is full.
+func (sv *StateView) Scans(id holdfast.EventID, q query.ScansRequest, step func()) (page query.ScanPage) {
+	e := sv.event(id)
+	// If q.Before is 0, the difference wraps around to the highest number.
+	for slot := min(uint32(e.scans.Slots()), q.Before-1); slot > 0; slot-- {
+		step()
+		v, surplus := sv.state.scanView(e, slot)
+		if q.OnlyConflicts && !surplus {
+			continue
 		}
+		if len(page.Scans) == int(q.Limit) {
+			page.Next = slot + 1
+			break
+		}
+		page.Scans = append(page.Scans, v)
 	}
+	return page
 }
 
 // Attendance counts the guests of an event, which must exist.
@@ -370,12 +375,11 @@ func (sv *StateView) Attendance(id holdfast.EventID) (a holdfast.Attendance) {
 		}
 	}
 	doors := map[string]holdfast.DoorCount{}
-	tickets := s.ticketsByScan(e)
 	for slot, x := range e.scans.All() {
 		if x.Undone {
 			continue
 		}
-		v, surplus := e.scanView(slot, tickets[slot])
+		v, surplus := s.scanView(e, slot)
 		if surplus {
 			a.Conflicts++
 		}
@@ -491,10 +495,14 @@ func (c *checker) checkScans() {
 				unknown++
 			}
 			var want *ticketRecord
-			if _, ticket := c.findScannedTicket(e, x.Ticket); ticket != 0 && x.Known {
+			_, ticket := c.findScannedTicket(e, x.Ticket)
+			if ticket != 0 && x.Known {
 				want = s.tickets.At(ticket)
+			} else {
+				ticket = 0
 			}
-			if c.findScan(e, x.ID) != slot || tickets[slot] != want || x.Known != (want != nil) {
+			isLinked := tickets[slot] == want && x.OfTicket == ticket
+			if c.findScan(e, x.ID) != slot || !isLinked || x.Known != (want != nil) {
 				c.require(false, RuleIndex, "%s is not found by its id, or by its ticket %s", x.ID, x.Ticket)
 			}
 			if x.AtMs > s.wallMs || x.Verdict.Passes() && (!x.Known || x.Out != (x.Verdict == holdfast.ScanGoodbye)) {

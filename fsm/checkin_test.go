@@ -1,11 +1,11 @@
 package fsm
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // codeOf returns what the current code of an order's ticket says.
@@ -27,7 +27,7 @@ func (s *shard) scan(want holdfast.Verdict, c command.Scan) holdfast.Scan {
 func (s *shard) attendance() (a holdfast.Attendance, conflicts []holdfast.Scan) {
 	view := s.m.StateView()
 	defer view.Release()
-	return view.Attendance(theEvent), slices.Collect(view.Scans(theEvent, true))
+	return view.Attendance(theEvent), view.Scans(theEvent, query.ScansRequest{OnlyConflicts: true, Limit: 200}, func() {}).Scans
 }
 
 func TestATicketEntersOnce(t *testing.T) {

@@ -37,7 +37,7 @@ type eventLife struct {
 	FirstDate holdfast.EventID `cbor:"17,keyasint,omitzero"`
 	// ReloadedMs is the wall clock at which the event came back from a cold file; 0 if its sale has opened since.
 	ReloadedMs int64 `cbor:"20,keyasint,omitzero"`
-	// ArrivalChange is the change number at which the event came from another shard, or 0: see placeInFeed.
+	// ArrivalChange is the change number at which the event came from another shard, or 0: see indexOf.
 	ArrivalChange uint64 `cbor:"21,keyasint,omitzero"`
 
 	// Messages are the organizer's mails to the holders, oldest first. Mailed has the hashes of the addresses that have

@@ -71,7 +71,7 @@ func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
 		}
 	}
 	m.state.audit = ofOthers
-	m.state.orderIndex.Remove(m.state.indexOf(e, false))
+	m.state.orderIndex.Depart(m.state.indexOf(e, false))
 	move.Organization = e.spec.Organization
 	move.Data = m.extractEvent(e, move.To, ofEvent)
 	m.removeDate(e.spec.ShowKey(), e.id)

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 const neighbour = theEvent + 1
@@ -91,7 +92,7 @@ func factsOf(m *Machine, event holdfast.EventID) string {
 	var lines []string
 	add := func(facts ...any) { lines = append(lines, fmt.Sprintf("%+v", facts)) }
 	states, _, _ := view.Seats(event)
-	add(states, m.Ledger(event), slices.Collect(view.Codes(event)))
+	add(states, m.Ledger(event), slices.Collect(view.Codes(event, query.Range{})))
 	for _, h := range m.state.holds.All() {
 		v, _ := m.Hold(h.ID)
 		if h.Event == e.index {

@@ -287,7 +287,6 @@ type SharedView struct {
 	wallMs             int64
 	restoreEpoch       holdfast.RestoreEpoch
 	pausedAfterRestore bool
-	audit              auditlog.Log
 	shows              showTable
 }
 
@@ -297,7 +296,6 @@ func (m *Machine) SharedView() SharedView {
 		m.state.wallMs,
 		m.state.restoreEpoch,
 		m.state.pausedAfterRestore,
-		m.state.audit.Freeze(),
 		m.state.shows,
 	}
 }
@@ -308,7 +306,6 @@ func (m *Machine) ShareView(v SharedView) {
 	s.wallMs = v.wallMs
 	s.restoreEpoch = v.restoreEpoch
 	s.pausedAfterRestore = v.pausedAfterRestore
-	s.audit = v.audit
 	s.shows = v.shows
 }
 

@@ -39,20 +39,14 @@ func (m *Machine) orderChanged(order uint32) {
 	e, name := s.orderIn(order)
 	o := s.orders.Edit(order)
 	if o.Change != 0 {
-		s.orderIndex.RemoveChange(e.spec.Organization, e.placeInFeed(o, name))
+		s.orderIndex.RemoveChange(e.spec.Organization, orderindex.Change{Number: o.Change, Order: name})
 	}
 	o.Change = s.nextChange()
-	s.orderIndex.AddChange(e.spec.Organization, e.placeInFeed(o, name))
+	s.orderIndex.AddChange(e.spec.Organization, orderindex.Change{Number: o.Change, Order: name})
 	e.changes = append(e.changes, orderChange{o.Change, name.Position})
 	if len(e.changes) > 2*len(e.orders) {
 		e.changes = slices.Collect(s.changesAfter(e, 0))
 	}
-}
-
-// placeInFeed returns an order's place in the feed of its organization on this shard. When an event arrives from another
-// shard, all its orders go to the end: a reader may be past their numbers here, and not have read them there.
-func (e *event) placeInFeed(o *orderRecord, name orderindex.Order) orderindex.Change {
-	return orderindex.Change{Number: max(o.Change, e.life.ArrivalChange), Order: name}
 }
 
 // changesAfter yields the latest change of each order of an event, if its number is higher than the given one.

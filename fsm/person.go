@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
@@ -149,4 +150,38 @@ func (m *Machine) Person(hold holdfast.HoldID) ([]byte, bool) {
 	}
 	p := m.state.persons.At(slot)
 	return m.state.readChunks(p.First, int(p.Bytes), nil), true
+}
+
+// personsOf returns whose personal data in an event has this hash of an address, and whose has no hash. An id may occur
+// twice.
+func (s *state) personsOf(e *event, mail holdfast.MailHash) (matches []query.PersonMatch) {
+	hashed := func(id holdfast.HoldID, hash holdfast.MailHash, person uint32) {
+		if hash != (holdfast.MailHash{}) && hash == mail {
+			matches = append(matches, query.PersonMatch{Hold: id, Certain: true})
+		} else if hash == (holdfast.MailHash{}) && s.personAt(person, id) != nil {
+			matches = append(matches, query.PersonMatch{Hold: id})
+		}
+	}
+	for _, o := range s.ordersOf(e) {
+		details := s.detailsOf(o)
+		hashed(s.holds.At(o.Hold).ID, details.MailHash, o.Person)
+		for slot := details.NewestTransfer; slot != 0; slot = s.transfers.At(slot).Older {
+			x := s.transfers.At(slot)
+			hashed(x.ID.Hold(), x.MailHash, x.Person)
+		}
+	}
+	for h := range s.unsoldHoldsOf(e) {
+		matches = append(matches, query.PersonMatch{Hold: h.ID})
+	}
+	for _, p := range s.paymentsOf(e) {
+		if p.Seats != 0 && p.State == holdfast.PaymentVoidPending { // see findLateCapture
+			matches = append(matches, query.PersonMatch{Hold: p.Hold})
+		}
+	}
+	for _, slot := range e.waitlist {
+		if offer := s.waitlist.At(slot).Offer; offer.IsMailedOffer() {
+			matches = append(matches, query.PersonMatch{Hold: offer})
+		}
+	}
+	return matches
 }

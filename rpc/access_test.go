@@ -200,7 +200,7 @@ func TestEdgeFrontendCannotActAsOperator(t *testing.T) {
 				_, err := conn.Of(edge).Submit(ctx, event, &command.Refund{Order: h.ID.Order(), Reason: holdfast.RefundOrganizer})
 				return err
 			},
-			"all access codes": func() error { return firstError(conn.Items(ctx, edge, event, query.Codes, query.None{})) },
+			"all access codes": func() error { return firstError(conn.Items(ctx, edge, event, query.Codes, query.Range{})) },
 			"all orders":       func() error { return firstError(edge.Orders(ctx, event)) },
 		} {
 			if err := try(); !errors.Is(err, holdfast.Denied) {

@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/auditlog"
 	"github.com/holdfast-db/holdfast/internal/state/directory"
+	"github.com/holdfast-db/holdfast/node"
 )
 
 // nodeAnswers has the reads that need more than one state machine: the leader's memory, several shards, or a clock.
@@ -38,6 +39,7 @@ var nodeAnswers = query.Table(
 	query.Answer(query.EventsWithTakings, (*reading).eventsWithTakings),
 	query.Pages(query.Receipts, (*reading).receipts),
 	query.Pages(query.Watch, (*reading).watch),
+	query.Pages(query.Audit, (*reading).audit),
 	query.Pages(query.DirectoryAudit, (*reading).directoryAudit),
 	query.Answer(query.Organizations, (*reading).organizations),
 	query.Pages(query.ColdFile, (*reading).coldFile),
@@ -190,14 +192,35 @@ func (r *reading) watch(c *query.Call, q query.WatchRequest, send func(holdfast.
 	return err
 }
 
-func (r *reading) directoryAudit(c *query.Call, _ query.None, send func(query.AuditPage) error) (err error) {
+// audit reads the shard's own machine, which keeps the records of offloaded events too.
+func (r *reading) audit(c *query.Call, q query.AuditRequest, send func(query.AuditPage) error) (err error) {
 	var records []*auditlog.Record
-	r.at, err = r.node.ReadDirectory(r.ctx, c.Stale, func(m *directory.Machine) { records = m.Audit() })
+	found := false
+	r.at, err = r.node.Read(node.ForEvent(r.ctx, 0), c.Shard, c.Stale, func(m *fsm.Machine) {
+		records, found = m.Audit(c.Event, q.FromMs, q.Limit)
+	})
 	if err != nil {
 		return err
 	}
-	ofOthers := func(record *auditlog.Record) bool { return !c.MaySee(record.Organization) }
-	return query.AuditPages(slices.DeleteFunc(records, ofOthers), send)
+	if !found {
+		_, moved := r.node.Read(r.ctx, c.Shard, c.Stale, func(*fsm.Machine) {})
+		return cmp.Or(moved, query.NotFound("event", c.Event))
+	}
+	return query.AuditPages(records, send)
+}
+
+func (r *reading) directoryAudit(c *query.Call, q query.AuditRequest, send func(query.AuditPage) error) (err error) {
+	if c.User.Role != holdfast.NoRole {
+		q.Organization = c.User.Organization
+	}
+	var records []*auditlog.Record
+	r.at, err = r.node.ReadDirectory(r.ctx, c.Stale, func(m *directory.Machine) {
+		records = m.AuditOf(q.Organization, q.FromMs, q.Limit)
+	})
+	if err != nil {
+		return err
+	}
+	return query.AuditPages(records, send)
 }
 
 func (r *reading) organizations(
@@ -213,7 +236,10 @@ func (r *reading) organizations(
 		return nil, err
 	}
 	for _, name := range names {
-		if c.MaySee(name) {
+		if q.Limit != 0 && len(all) == int(q.Limit) {
+			break
+		}
+		if name > q.After && c.MaySee(name) {
 			h, err := r.holdingsOf(r.ctx, name)
 			if err != nil {
 				return nil, err

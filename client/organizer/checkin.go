@@ -26,7 +26,7 @@ signature of a code, an operator needs the secret of the frontends. The command 
 	})
 	UndoScan = define[ScanRef, Scan](Row{Name: "undoScan", Route: "POST /events/{event}/scans/{scan}/undo",
 		Roles: DoorStaff, Command: "checkin undo", Summary: "Take a scan back"})
-	ListScans = define[ScansRequest, Scans](Row{Name: "listScans", Route: "GET /events/{event}/scans",
+	ListScans = define[ScansRequest, ScanList](Row{Name: "listScans", Route: "GET /events/{event}/scans",
 		Roles: AllStaff, Command: "checkin list", Summary: "List scans or conflicts, the last to arrive first"})
 	GetAttendance = define[EventRef, Attendance](Row{Name: "getAttendance", Route: "GET /events/{event}/attendance",
 		Roles: AllStaff, Command: "checkin status", Summary: "Count who is in, and the scans of each door"})
@@ -97,14 +97,14 @@ type Scan struct {
 type ScansRequest struct {
 	EventRef
 	Conflicts bool   `json:"-" query:"conflicts" help:"only second entries, and offline entries of invalid tickets"`
-	After     string `json:"-" query:"after" cli:"-"` // Scans.Next of the page before
-	Limit     int    `json:"-" query:"limit"`         // at most 10,000; 0 means 100
+	Cursor    string `json:"-" query:"cursor"`
+	Limit     int    `json:"-" query:"limit"`
 }
 
-// Scans is one page of scans.
-type Scans struct {
-	Scans []Scan `json:"scans"`
-	Next  string `json:"next,omitempty"` // empty on the last page
+// ScanList is a page of scans.
+type ScanList struct {
+	Items []Scan `json:"items"`
+	Paging
 }
 
 // Attendance counts who is in.

@@ -33,21 +33,27 @@ oldest change. No change is missed, also across a failover or a move of the even
 	},
 )
 
-// ListAllOrderChanges is ListOrderChanges for all events of the organization, offloaded ones included. After an event has
-// moved to another shard, its orders are listed once more. A page has orders of at most 25 events, so it can be shorter
-// than the limit although there are more.
-var ListAllOrderChanges = define[ListRequest, OrderList](
+// ListAllOrderChanges is ListOrderChanges for all events of the organization, offloaded ones included. A page has orders
+// of at most 25 events, so it can be shorter than the limit, or empty, although there are more.
+var ListAllOrderChanges = define[FeedRequest, OrderList](
 	Row{Name: "listAllOrderChanges", Route: "GET /order-changes",
 		Roles: OrderReaders, Command: "order feed",
 		Summary: "List the orders of all events that have changed since a cursor",
 		OnePage: true,
 		Needs:   MasterKeys,
 		Help: `Each order is as it is now, and the cursor for the next call follows. Without --cursor the list begins with the
-oldest change. No change is missed, also when an event is offloaded or moves to another shard. After a move, the orders
-of that event are listed once more.`,
-		Example: "holdfast order feed --cursor ghpYm0wFgYMbAAZjkN2n7gABAA -o json",
+oldest change. No change is missed or repeated, also when an event is offloaded or moves to another shard.`,
+		Example: `holdfast order feed --since 2027-03-01T00:00:00Z
+holdfast order feed --cursor gxpYm0wFAIGDGwAGY5Ddp-4AAQA -o json`,
 	},
 )
+
+// FeedRequest asks for a page of the organization's order feed.
+type FeedRequest struct {
+	Cursor string `json:"-" query:"cursor"`
+	Limit  int    `json:"-" query:"limit"`
+	Since  string `json:"-" query:"since" help:"without a cursor, begin at this time, such as 2027-03-01T00:00:00Z"`
+}
 
 // OrderListRequest asks for a page of orders.
 type OrderListRequest struct {

@@ -1,7 +1,7 @@
 package organizer
 
 // ListQuotas reads the organization's quotas and payment accounts, which only an operator can change.
-var ListQuotas = define[None, OrganizationList](Row{Name: "listQuotas", Route: "GET /quotas",
+var ListQuotas = define[ListRequest, OrganizationList](Row{Name: "listQuotas", Route: "GET /quotas",
 	Roles: Auditors, Command: "organization list",
 	Summary: "List quotas, how much of them is used, and payment accounts",
 	Args:    "[ORGANIZATION]",
@@ -10,6 +10,7 @@ var ListQuotas = define[None, OrganizationList](Row{Name: "listQuotas", Route: "
 // OrganizationList has the caller's organization. An operator who names none gets all.
 type OrganizationList struct {
 	Items []Organization `json:"items"`
+	Paging
 }
 
 // Organization is what an organization may use.

@@ -4,7 +4,7 @@ import "time"
 
 // FindOrders searches all events of the organization, the newest first, and forgives mistakes of spelling. A code or a
 // whole address is looked up in an index. For any other text, one request reads about 50,000 orders or 200 events. If
-// events are left, the response has a cursor for them, even without items. It uses POST to keep buyers' names out of URLs.
+// events are left, the response has a cursor for them, even without items, as it has after a full page. It uses POST to keep buyers' names out of URLs.
 var FindOrders = define[FindRequest, FoundOrders](Row{Name: "findOrders", Route: "POST /orders/search",
 	Roles: OrderReaders, Command: "order search",
 	Summary: "Find a caller's orders in all events, by name, address, code or seat",
@@ -16,7 +16,7 @@ after the others, marked with ~. A seat can be C12, "row c seat 12" or "Stalls C
 
 Without TEXT it is read from standard input: do that for names and addresses, so that the list of processes does not
 show them. A code or a whole address is found at once. For other text, one call reads about 50,000 orders, and prints a
-cursor if older events are left.`,
+cursor if more are left.`,
 	Example: `echo anna muller | holdfast order search
 holdfast order search K7M3QXA`,
 })
@@ -35,7 +35,7 @@ type FindRequest struct {
 // FoundOrders has the orders that match as they are written, and then the similar ones.
 type FoundOrders struct {
 	Items     []FoundOrder `json:"items"`
-	Truncated bool         `json:"truncated,omitempty"` // more orders of these events match than the limit allows
+	Truncated bool         `json:"truncated,omitempty"` // the limit has left out similar orders, which no later page has
 	// Unfinished names the events that were not searched to their end, because time ran out or their shard is down.
 	Unfinished []string `json:"unfinished,omitempty"`
 	Paging

@@ -136,7 +136,7 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 		if persons {
 			read = query.ReportWithPersons
 		}
-		for _, err = range conn.Pages(ctx, c, f.event, read, query.None{}) {
+		for _, err = range conn.Pages(ctx, c, f.event, read, query.Range{}) {
 			break
 		}
 		_, salesErr := report.Sales(ctx, c, f.event)

@@ -58,7 +58,7 @@ the first three calls are compared.
 
 Exit code 3: an answer differs, or --max-ratio or --min-speedup was missed. CPU times need Linux.`,
 		Example: `  holdfast bench year --max-ratio 3
-  holdfast bench year --events 10,300 --calls ledger,search-mail --profiles profiles
+  holdfast bench year --events 300 --calls ledger --profiles profiles
   holdfast bench year --against ./holdfast-old --min-speedup 100`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -53,6 +53,7 @@ var yearCalls = []yearCall{
 	{name: "find-orders", do: (*yearSite).findMyOrders, perRound: 2, profiledMax: 6},
 	{name: "programme", do: (*yearSite).programme, perRound: 10, profiledMax: 2000},
 	{name: "feed", do: (*yearSite).feed, perRound: 10, profiledMax: 2000},
+	{name: "feed-all", do: (*yearSite).feedOfAll, perRound: 10, profiledMax: 2000, prepare: (*yearSite).sellForFeed},
 	{name: idle, do: (*yearSite).rest},
 	{name: "purchase", do: (*yearSite).purchase, perRound: 10, profiledMax: 200, prepare: (*yearSite).openPurchases},
 	{name: "new-event", do: (*yearSite).newEvent, perRound: 5, profiledMax: 200},
@@ -130,6 +131,25 @@ func (s *yearSite) programme(ctx context.Context) (int, error) {
 func (s *yearSite) feed(ctx context.Context) (int, error) {
 	changes, err := organizer.ListOrderChanges.Call(ctx, s.staff(),
 		organizer.OrderListRequest{EventRef: organizer.EventRef{Event: s.company.Finished.Name}, Limit: 20})
+	return len(changes.Items), err
+}
+
+const feedOrders = 20
+
+// sellForFeed sells the orders that feedOfAll reads.
+func (s *yearSite) sellForFeed(ctx context.Context) error {
+	s.feedSince = time.Now()
+	if err := s.sellEvent(ctx, s.staff(), regularsEvents+1, feedOrders); err != nil {
+		return err
+	}
+	s.awaitRest(ctx)
+	s.mailsDue = s.mail.received.Load()
+	return nil
+}
+
+func (s *yearSite) feedOfAll(ctx context.Context) (int, error) {
+	since := s.feedSince.Format(time.RFC3339Nano)
+	changes, err := organizer.ListAllOrderChanges.Call(ctx, s.staff(), organizer.FeedRequest{Since: since})
 	return len(changes.Items), err
 }
 

@@ -48,6 +48,7 @@ type yearSite struct {
 	company    *company.Company // nil with --against
 	regulars   []person.Person
 	quietMonth time.Time
+	feedSince  time.Time
 	idle       time.Duration
 	mailsDue   int64 // how many mails the calls have caused
 	newEvents  int

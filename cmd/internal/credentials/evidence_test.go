@@ -85,7 +85,7 @@ func TestAScanNamesWhoHasScanned(t *testing.T) {
 	gala := organizer.EventRef{Event: "gala"}
 	answer := do(s, door.caller(), organizer.ScanTicket,
 		organizer.ScanRequest{EventAction: organizer.EventAction{Event: "gala"}, Code: ticketCodeOf(p), Door: "North"})
-	listed := do(s, s.operator(""), organizer.ListScans, organizer.ScansRequest{EventRef: gala}).Scans
+	listed := do(s, s.operator(""), organizer.ListScans, organizer.ScansRequest{EventRef: gala}).Items
 	history := do(s, s.operator(""), organizer.GetOrderHistory, organizer.OrderRef{Event: "gala", Order: p.id.String()}).Items
 	for _, author := range []string{answer.Author, listed[0].Author, history[len(history)-1].Author} {
 		if author != "acme/"+door.Mail {

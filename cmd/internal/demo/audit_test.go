@@ -183,6 +183,8 @@ func TestAuditDetectsEachError(t *testing.T) {
 		"the event sold out":               func(r *MinuteReport) { r.Sold-- },
 		"no hold expired under the provider's rate limit": func(r *MinuteReport) { r.HoldsExpiredPaying++ },
 		"product_cpu_ms_per_order has not grown":          func(r *MinuteReport) { r.CPUPerOrderMs *= 2 },
+		"the crawler opened every event":                  func(r *MinuteReport) { r.Crawler = &crawlReport{Events: 3, Pages: 2} },
+		"the company sells as fast as an empty site":      func(r *MinuteReport) { r.OrdersPerS = 89 },
 	} {
 		r := MinuteReport{ProviderLimit: 100, CPUPerBuyerMs: 1, CPUPerOrderMs: 1}
 		r.Buyers = 20
@@ -191,11 +193,14 @@ func TestAuditDetectsEachError(t *testing.T) {
 		r.Sold = 10
 		r.StateHashEqual = true
 		r.Faults = []faultReport{{WriteGapMs: 500}}
+		r.OrdersPerS = 100
+		r.Crawler = &crawlReport{Events: 3, Pages: 3}
 		before := r
 		plant(&r)
 		r.checkRun()
 		r.checkSale(false)
 		r.compare(&before, 1.3)
+		r.compareWithEmpty(&before, 0.9)
 		for _, c := range r.Checks {
 			if c.OK == (c.Name == check) {
 				t.Errorf("with an error planted for %q: %+v", check, c)

@@ -48,7 +48,7 @@ it is. A quota below what is used takes nothing away: it only refuses more. See 
 			if err := admin.Of(c).PutOrganization(cmd.Context(), o); err != nil {
 				return err
 			}
-			return organize.Print(a.App, cmd, o.Name, organizer.ListQuotas, organizer.None{})
+			return organize.Print(a.App, cmd, o.Name, organizer.ListQuotas, organizer.ListRequest{})
 		}),
 	}
 	c.Flags().StringSliceVar(&given.PaymentAccounts, "payment-accounts", nil,

@@ -44,8 +44,8 @@ func (a *app) personErase() *cobra.Command {
 		Long: `Erase buyers' names and addresses for good, by destroying the keys that decrypt them on all nodes. The data is then
 unreadable in logs, snapshots and backups too. Orders, seats and payments do not change.
 
-With --mail and without EVENT, it erases the address in every event in which it has bought or was offered a ticket. To
-erase a waitlist entry of another event, name that event.
+With --mail and without EVENT, it erases the address in all events: in orders, tickets that were passed on to it, open
+holds and waitlists. Of the offloaded events, it opens only those that have the address.
 
 Exit code 3: not all nodes have confirmed yet; the output names them. They receive the erasure from the other nodes when
 they are back. Run the same command again to check.`,
@@ -110,7 +110,7 @@ func (f eraseFlags) readAddress(cmd *cobra.Command, c *client.Client) (*person.V
 	return person.NewVault(masters, person.StoreOf(c)), mail, err
 }
 
-// eraseEverywhere erases an address in all events that the shards' indexes have it in.
+// eraseEverywhere erases an address in all events.
 func (a *app) eraseEverywhere(cmd *cobra.Command, f eraseFlags) error {
 	if !f.mail || f.abandoned || f.all {
 		return console.Usage(cmd, "name an event; only --mail works without one")
@@ -121,17 +121,19 @@ func (a *app) eraseEverywhere(cmd *cobra.Command, f eraseFlags) error {
 		if err != nil {
 			return err
 		}
-		events, err := vault.EventsOf(ctx, c, mail, query.EventsRequest{Organization: f.organization})
+		events, err := vault.EventsToErase(ctx, c, mail, f.organization)
 		if err != nil {
 			return err
 		}
 		var found []eventHolds
-		for _, e := range events {
-			holds, err := vault.FindByMail(ctx, c, e.Ref(), mail)
+		for _, event := range events {
+			holds, err := vault.FindByMail(ctx, c, event, mail)
 			if err != nil {
 				return err
 			}
-			found = append(found, eventHolds{e.Ref(), holds})
+			if len(holds) > 0 {
+				found = append(found, eventHolds{event, holds})
+			}
 		}
 		a.Progress("erasing the name and the address in %d events", len(found))
 		return a.erase(ctx, c, f, found)

@@ -15,7 +15,7 @@ import (
 )
 
 func init() {
-	screen(func(w io.Writer, s organizer.Scan) { drawScans(w, organizer.Scans{Scans: []organizer.Scan{s}}) })
+	screen(func(w io.Writer, s organizer.Scan) { drawScans(w, organizer.ScanList{Items: []organizer.Scan{s}}) })
 	screen(drawScans)
 	screen(drawAttendance)
 	screen(drawGuests)
@@ -40,26 +40,6 @@ func checkinScan(a *cli.App) *command {
 			return err
 		}
 		return c.printCheck(scan, scan.Passes, "the guest may not pass: %s", describeScan(scan))
-	}
-	return c
-}
-
-func checkinList(a *cli.App) *command {
-	c, in := fromRow(a, organizer.ListScans)
-	c.run = func() error {
-		all := organizer.Scans{Scans: []organizer.Scan{}}
-		in.Limit = 10_000
-		for {
-			page, err := call(c, organizer.ListScans, *in)
-			if err != nil {
-				return err
-			}
-			all.Scans = append(all.Scans, page.Scans...)
-			in.After = page.Next
-			if in.After == "" {
-				return c.print(all)
-			}
-		}
 	}
 	return c
 }
@@ -98,9 +78,9 @@ func describeScan(s organizer.Scan) string {
 	return strings.Join(parts, "; ")
 }
 
-func drawScans(w io.Writer, o organizer.Scans) {
+func drawScans(w io.Writer, o organizer.ScanList) {
 	console.Row(w, "SCAN", "AT", "DOOR", "TICKET", "SEAT", "ANSWER", "BY")
-	for _, s := range o.Scans {
+	for _, s := range o.Items {
 		console.Row(w, s.ID, formatTime(s.At), s.Door, s.Ticket, s.Seat, describeScan(s), s.Author)
 	}
 }

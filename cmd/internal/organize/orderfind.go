@@ -213,12 +213,12 @@ func drawFoundOrders(w io.Writer, o organizer.FoundOrders) {
 			item.Name, item.Mail)
 	}
 	if o.Truncated {
-		console.Row(w, "More orders match: narrow the search, or raise --limit.")
+		console.Row(w, "More orders are similar: narrow the search, or raise --limit.")
 	}
 	if len(o.Unfinished) > 0 {
 		console.Row(w, "Not searched to the end: "+strings.Join(o.Unfinished, ", "))
 	}
 	if o.HasMore {
-		console.Row(w, "For older events, repeat with --cursor "+o.NextCursor)
+		console.Row(w, "For more, repeat with --cursor "+o.NextCursor)
 	}
 }

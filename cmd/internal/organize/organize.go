@@ -45,7 +45,6 @@ var byHand = map[string]func(*cli.App) *command{
 	"audit export":      auditExport,
 	"audit list":        auditList,
 	"checkin export":    checkinExport,
-	"checkin list":      checkinList,
 	"checkin scan":      checkinScan,
 	"code create":       codeCreate,
 	"code export":       codeExport,

@@ -4,6 +4,7 @@
 package accesscode
 
 import (
+	"encoding/binary"
 	"fmt"
 	"iter"
 	"slices"
@@ -22,6 +23,11 @@ type Table struct {
 	// terms lists what the access codes unlock and how often they may be used. Codes that were created together share
 	// one element. The slice is append-only, so read-only copies of the table can share it.
 	terms []holdfast.CodeTerms
+
+	// These find the codes and uses of one event, also in a read-only copy. Snapshots omit them: see Rebuild.
+	byPosition container.Sorted // see positionKey; the value is a slot in t.codes
+	useLists   container.Lists
+	usesOf     container.Array[container.List] // indexed by event
 
 	// The fields below speed up lookups. Snapshots and read-only copies omit them, and Rebuild recomputes them.
 	seed   uint64
@@ -236,7 +242,21 @@ func (t *Table) findUse(hold holdfast.HoldID) uint32 {
 func (t *Table) Use(slot uint32, hold holdfast.HoldID) {
 	t.Release(hold)
 	t.codes.Edit(slot).Uses++
-	t.byHold.Add(container.HashID(t.seed, hold), t.uses.Add(use{Hold: hold, Code: slot}))
+	t.indexUse(t.uses.Add(use{Hold: hold, Code: slot}))
+}
+
+func (t *Table) indexUse(slot uint32) {
+	u := t.uses.At(slot)
+	t.byHold.Add(container.HashID(t.seed, u.Hold), slot)
+	t.useLists.Add(t.usesOf.Edit(uint32(t.codes.At(u.Code).Event)), slot)
+}
+
+// usesIn returns the uses of an event's codes.
+func (t *Table) usesIn(event uint16) iter.Seq2[uint32, *use] {
+	if int(event) >= t.usesOf.Len() {
+		return t.uses.Each(nil)
+	}
+	return t.uses.Each(t.useLists.Slots(*t.usesOf.At(uint32(event))))
 }
 
 // Release undoes Use: the hold no longer counts toward its access code's uses. It does nothing if the hold has no code.
@@ -245,7 +265,9 @@ func (t *Table) Release(hold holdfast.HoldID) {
 	if slot == 0 {
 		return
 	}
-	t.codes.Edit(t.uses.At(slot).Code).Uses--
+	r := t.codes.Edit(t.uses.At(slot).Code)
+	r.Uses--
+	t.useLists.Remove(t.usesOf.Edit(uint32(r.Event)), slot)
 	t.byHold.Remove(container.HashID(t.seed, hold), slot)
 	t.uses.Remove(slot)
 }
@@ -261,11 +283,30 @@ func (t *Table) Holds() iter.Seq[holdfast.HoldID] {
 	}
 }
 
-// OfEvent returns the codes of an event in the order of creation.
-func (t *Table) OfEvent(event uint16) iter.Seq[Code] {
+// positionKey names a code by its event, and by its position in the order of creation.
+func positionKey(event uint16, position uint32) (key [6]byte) {
+	binary.BigEndian.PutUint16(key[:], event)
+	binary.BigEndian.PutUint32(key[2:], position)
+	return key
+}
+
+// slotsOf returns the slots of an event's codes in the order of creation, from a position on.
+func (t *Table) slotsOf(event uint16, from uint32) iter.Seq[uint32] {
+	return func(yield func(uint32) bool) {
+		key := positionKey(event, from)
+		for record := range t.byPosition.From(key[:]) {
+			if binary.BigEndian.Uint16(record) != event || !yield(binary.BigEndian.Uint32(record[len(key):])) {
+				return
+			}
+		}
+	}
+}
+
+// OfEvent returns the codes of an event in the order of creation, without the first `from` of them.
+func (t *Table) OfEvent(event uint16, from uint32) iter.Seq[Code] {
 	return func(yield func(Code) bool) {
-		for slot, r := range t.codes.All() {
-			if r.Event == event && !yield(t.At(slot)) {
+		for slot := range t.slotsOf(event, from) {
+			if !yield(t.At(slot)) {
 				return
 			}
 		}
@@ -275,18 +316,25 @@ func (t *Table) OfEvent(event uint16) iter.Seq[Code] {
 // UsesIn adds up the uses of each code in some events. It also works on a copy made by Freeze.
 func (t *Table) UsesIn(events []uint16) map[holdfast.AccessCode]uint32 {
 	uses := map[holdfast.AccessCode]uint32{}
-	for _, u := range t.uses.All() {
-		if r := t.codes.At(u.Code); slices.Contains(events, r.Event) {
-			uses[r.Code]++
+	for _, event := range events {
+		for _, u := range t.usesIn(event) {
+			uses[t.codes.At(u.Code).Code]++
 		}
 	}
 	return uses
 }
 
 // Freeze returns a read-only copy that is unaffected by later changes, and valid until pin is released. It has no
-// indexes, so methods that need them, such as Find, do not work on it.
+// hash indexes, so methods that need them, such as Find, do not work on it.
 func (t *Table) Freeze(pin *container.Pin) Table {
-	return Table{codes: t.codes.Freeze(pin), uses: t.uses.Freeze(pin), terms: t.terms[:len(t.terms):len(t.terms)]}
+	return Table{
+		codes:      t.codes.Freeze(pin),
+		uses:       t.uses.Freeze(pin),
+		terms:      t.terms[:len(t.terms):len(t.terms)],
+		byPosition: t.byPosition.Freeze(pin),
+		useLists:   t.useLists.Freeze(pin),
+		usesOf:     t.usesOf.Freeze(pin),
+	}
 }
 
 // CopyEvents copies the access codes of some events from another table, together with the records of which holds use
@@ -401,11 +449,14 @@ func (t *Table) Rebuild() {
 	t.byCode = container.NewIndex(t.codes.Len(), nil)
 	t.byHold = container.NewIndex(t.uses.Len(), nil)
 	t.counts = nil
+	t.byPosition = container.Sorted{}
+	t.useLists = container.Lists{}
+	t.usesOf = container.Array[container.List]{}
 	for slot := range t.codes.All() {
 		t.addToIndex(slot)
 	}
-	for slot, u := range t.uses.All() {
-		t.byHold.Add(container.HashID(t.seed, u.Hold), slot)
+	for slot := range t.uses.All() {
+		t.indexUse(slot)
 	}
 }
 
@@ -415,6 +466,14 @@ func (t *Table) addToIndex(slot uint32) {
 	for int(r.Event) >= len(t.counts) {
 		t.counts = append(t.counts, 0)
 	}
+	if int(r.Event) >= t.usesOf.Len() {
+		t.usesOf.Grow(int(r.Event) + 1)
+	}
+	key := positionKey(r.Event, t.counts[r.Event])
+	if t.byPosition.Len() == 0 { // so that the zero Table works
+		t.byPosition = container.NewSorted(len(key), 4)
+	}
+	binary.BigEndian.PutUint32(t.byPosition.Put(key[:]), slot)
 	t.counts[r.Event]++
 }
 
@@ -438,14 +497,34 @@ func (t *Table) Check(exists func(holdfast.HoldID) bool) (problems []string) {
 		problems = append(problems, fmt.Sprintf("%d codes and %d uses, but %d and %d in the indexes",
 			t.codes.Len(), t.uses.Len(), t.byCode.Len(), t.byHold.Len()))
 	}
+	return append(problems, t.checkByEvent()...)
+}
+
+func (t *Table) checkByEvent() (problems []string) {
+	codes := map[uint16][]uint32{}
+	for slot, r := range t.codes.All() {
+		codes[r.Event] = append(codes[r.Event], slot)
+	}
+	uses := map[uint16][]uint32{}
+	for slot, u := range t.uses.All() {
+		event := t.codes.At(u.Code).Event
+		uses[event] = append(uses[event], slot)
+	}
+	for index := range t.usesOf.Len() {
+		event := uint16(index)
+		listedUses := t.useLists.Slots(*t.usesOf.At(uint32(index)))
+		if !slices.Equal(slices.Collect(t.slotsOf(event, 0)), codes[event]) || !slices.Equal(listedUses, uses[event]) {
+			problems = append(problems, fmt.Sprintf("the event at index %d has a wrong list of codes or uses", event))
+		}
+	}
 	return problems
 }
 
-// HoldsWith returns the holds and orders that use the given access code. It also works on a copy made by Freeze.
-func (t *Table) HoldsWith(code holdfast.AccessCode) map[holdfast.HoldID]bool {
+// HoldsWith returns an event's holds and orders that use the given access code. It also works on a copy made by Freeze.
+func (t *Table) HoldsWith(event uint16, code holdfast.AccessCode) map[holdfast.HoldID]bool {
 	holds := map[holdfast.HoldID]bool{}
-	for _, u := range t.uses.All() {
-		if t.At(u.Code).Hash == code {
+	for _, u := range t.usesIn(event) {
+		if t.codes.At(u.Code).Code == code {
 			holds[u.Hold] = true
 		}
 	}

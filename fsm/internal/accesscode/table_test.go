@@ -74,8 +74,8 @@ func TestUsesAreCounted(t *testing.T) {
 	same := func(a, b Code) bool {
 		return a.Hash == b.Hash && a.Uses == b.Uses && a.Revoked == b.Revoked && slices.Equal(a.Seats, b.Seats)
 	}
-	if !slices.EqualFunc(slices.Collect(table.OfEvent(7)), slices.Collect(again.OfEvent(7)), same) {
-		t.Errorf("got %+v, want %+v", slices.Collect(again.OfEvent(7)), slices.Collect(table.OfEvent(7)))
+	if !slices.EqualFunc(slices.Collect(table.OfEvent(7, 0)), slices.Collect(again.OfEvent(7, 0)), same) {
+		t.Errorf("got %+v, want %+v", slices.Collect(again.OfEvent(7, 0)), slices.Collect(table.OfEvent(7, 0)))
 	}
 	if wrong := again.Check(func(holdfast.HoldID) bool { return false }); len(wrong) != 1 {
 		t.Errorf("without the hold: %v", wrong)

@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/internal/orderindex"
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
@@ -78,7 +77,7 @@ func (t Table) Write(f *frame.Writer) {
 		f.U32(uint32(m.To))
 		f.U32(uint32(len(m.Data)))
 		f.Long(m.Data)
-		orderindex.WriteName(f, m.Organization)
+		f.Text(m.Organization)
 	}
 }
 
@@ -87,7 +86,7 @@ func Read(f *frame.Reader) (t Table) {
 	for range f.Count("moves", Max) {
 		m := Move{Event: holdfast.EventID(f.U32()), Number: f.U16(), To: holdfast.ShardID(f.U32())}
 		m.Data = f.Long(f.Count("bytes of an exported event", DataBytesMax))
-		m.Organization = orderindex.ReadName(f)
+		m.Organization = f.Text(holdfast.NameBytesMax)
 		if m.Number == 0 || len(t) > 0 && t[len(t)-1].Event >= m.Event {
 			f.Fail("move %d of %s is invalid or out of order", m.Number, m.Event)
 		}

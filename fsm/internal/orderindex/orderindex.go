@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
-// Index has five sorted tables. Their keys are big-endian numbers, in the order given here. Where the newest event should
+// Index has six sorted tables. Their keys are big-endian numbers, in the order given here. Where the newest event should
 // come first, its id is inverted. Only one goroutine may write; others read what Freeze returns.
 type Index struct {
 	// LastChange is the highest change number that the shard has given out.
@@ -29,6 +29,8 @@ type Index struct {
 	codes     container.Sorted // order code, event
 	changes   container.Sorted // organization, change number, event, position
 	sums      container.Sorted // see sums.go
+	// departed has the changes of events that have moved to another shard, with the keys that they had: see Depart.
+	departed container.Sorted
 }
 
 // Order names an order by its event and its position in the order of sale, from 0. Unlike a slot, that stays the same
@@ -59,6 +61,7 @@ func New() Index {
 		addresses: container.NewSorted(12, 0),
 		codes:     container.NewSorted(8, 0),
 		changes:   container.NewSorted(20, 0),
+		departed:  container.NewSorted(20, 0),
 		sums:      container.NewSorted(sumKeyBytes, sumValueBytes),
 	}
 }
@@ -74,6 +77,7 @@ func (x *Index) Freeze(pin *container.Pin) Index {
 		codes:         x.codes.Freeze(pin),
 		changes:       x.changes.Freeze(pin),
 		sums:          x.sums.Freeze(pin),
+		departed:      x.departed.Freeze(pin),
 	}
 }
 
@@ -201,19 +205,50 @@ func (x *Index) RemoveChange(organization string, c Change) {
 	x.changes.Remove(key[:])
 }
 
-// ChangesAfter returns the first changes of an organization's feed that come after a given one, at most limit.
-func (x *Index) ChangesAfter(organization string, after Change, limit int) (changes []Change) {
-	key := changeKey(x.organizations.find(organization), after)
-	for record := range within(&x.changes, key[:], 4) {
-		if len(changes) == limit {
-			break
+func changeIn(record []byte) Change {
+	order := Order{holdfast.EventID(bigEndian.Uint32(record[12:])), bigEndian.Uint32(record[16:])}
+	return Change{bigEndian.Uint64(record[4:]), order}
+}
+
+// Depart removes the records of an event that moves to another shard, but keeps its changes in the feed. The other shard
+// lists only later ones. So a reader gets each change once, however far they have come on either shard.
+func (x *Index) Depart(event *Index) {
+	x.eachRecordOf(event, func(t *container.Sorted, key, _ []byte) {
+		t.Remove(key)
+		if t == &x.changes {
+			x.departed.Put(key)
 		}
-		order := Order{holdfast.EventID(bigEndian.Uint32(record[12:])), bigEndian.Uint32(record[16:])}
-		if c := (Change{bigEndian.Uint64(record[4:]), order}); c != after {
-			changes = append(changes, c)
+	})
+}
+
+// Departed yields the changes that Depart has kept.
+func (x *Index) Departed() iter.Seq[Change] {
+	return func(yield func(Change) bool) {
+		for record := range x.departed.From(nil) {
+			if !yield(changeIn(record)) {
+				return
+			}
 		}
 	}
-	return changes
+}
+
+// ChangesAfter returns the first changes of an organization's feed that come after a given one, at most limit. The order
+// of a change that Depart has kept may have changed again since.
+func (x *Index) ChangesAfter(organization string, after Change, limit int) (changes []Change) {
+	key := changeKey(x.organizations.find(organization), after)
+	for _, table := range []*container.Sorted{&x.changes, &x.departed} {
+		end := len(changes) + limit
+		for record := range within(table, key[:], 4) {
+			if len(changes) == end {
+				break
+			}
+			if c := changeIn(record); c != after {
+				changes = append(changes, c)
+			}
+		}
+	}
+	slices.SortFunc(changes, Change.Compare)
+	return changes[:min(len(changes), limit)]
 }
 
 // names gives numbers to strings, from 1, so that keys are short and have one length. The list only grows.

@@ -31,13 +31,24 @@ type Sum struct {
 
 // The places of a Sum's fields in its record. The key begins with the number of the organization.
 const (
-	atQuarter, atEvent, atZone, atTaxBps, atBy, atFlags = 4, 8, 12, 16, 18, 19
-	sumKeyBytes                                         = 20
+	atQuarter   = 4
+	atEvent     = 8
+	atZone      = 12
+	atTaxBps    = 16
+	atBy        = 18
+	atFlags     = 19
+	sumKeyBytes = 20
 
-	atOrders, atTickets, atTicketsBack, atSales, atCredits, atTax = 0, 4, 8, 12, 20, 28
-	sumValueBytes                                                 = 36
+	atOrders      = 0
+	atTickets     = 4
+	atTicketsBack = 8
+	atSales       = 12
+	atCredits     = 20
+	atTax         = 28
+	sumValueBytes = 36
 
-	flagDocuments, flagTest = 1, 2
+	flagDocuments = 1
+	flagTest      = 2
 )
 
 func quarterOf(ms int64) uint32 { return uint32(min(max(ms/quarterMs, 0), math.MaxUint32)) }

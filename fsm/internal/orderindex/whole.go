@@ -31,6 +31,7 @@ func (x *Index) tables() []table {
 		{Sorted: &x.addresses, keyBytes: 12, atEvent: 4},
 		{Sorted: &x.codes, keyBytes: 8, atEvent: 4},
 		{Sorted: &x.changes, keyBytes: 20, atEvent: 12, names: []nameField{organization}},
+		{Sorted: &x.departed, keyBytes: 20, atEvent: 12, names: []nameField{organization}},
 		{Sorted: &x.sums, keyBytes: sumKeyBytes, atEvent: atEvent, names: []nameField{organization, {&x.zones, atZone}}},
 	}
 }
@@ -64,11 +65,14 @@ func (x *Index) Remove(other *Index) {
 }
 
 // Digests returns a checksum of the records of each event. It does not depend on the other events, or on the numbers of
-// names, so it can be compared between indexes.
+// names, so it can be compared between indexes. It leaves out what Depart has kept.
 func (x *Index) Digests() map[holdfast.EventID]uint64 {
 	digests := map[holdfast.EventID]uint64{}
 	var spelled []byte
 	for i, t := range x.tables() {
+		if t.Sorted == &x.departed {
+			continue
+		}
 		for record := range t.From(nil) {
 			spelled = append(spelled[:0], record...)
 			for _, field := range t.names {
@@ -89,7 +93,7 @@ func (x *Index) Write(f *frame.Writer) {
 		f.Record()
 		f.U32(uint32(len(n.list)))
 		for _, name := range n.list {
-			WriteName(f, name)
+			f.Text(name)
 		}
 	}
 	for _, t := range x.tables() {
@@ -105,7 +109,7 @@ func (x *Index) Read(f *frame.Reader) {
 	x.LastChange = f.U64()
 	for _, n := range []*names{&x.organizations, &x.zones} {
 		for i := range f.Count("names", namesMax) {
-			if n.add(ReadName(f)) != uint32(i+1) {
+			if n.add(f.Text(eventspec.DetailBytesMax)) != uint32(i+1) {
 				f.Fail("a name occurs twice")
 				return
 			}
@@ -122,16 +126,4 @@ func (x *Index) Read(f *frame.Reader) {
 			}
 		}
 	}
-}
-
-// WriteName writes a short string to a snapshot.
-func WriteName(f *frame.Writer, name string) {
-	f.Record()
-	f.U32(uint32(len(name)))
-	f.Long([]byte(name))
-}
-
-// ReadName decodes the snapshot data produced by WriteName.
-func ReadName(f *frame.Reader) string {
-	return string(f.Long(f.Count("bytes of a name", eventspec.DetailBytesMax)))
 }

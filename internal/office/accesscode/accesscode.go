@@ -39,7 +39,7 @@ func Put(
 	ctx context.Context, c *client.Client, event holdfast.EventRef, scope eventspec.CodeScope, codes []string,
 ) (int, error) {
 	revoked := map[holdfast.AccessCode]bool{}
-	for code, err := range conn.Items(ctx, c, event, query.Codes, query.None{}) {
+	for code, err := range conn.Items(ctx, c, event, query.Codes, query.Range{}) {
 		if err != nil {
 			return 0, err
 		}
@@ -152,7 +152,7 @@ func TermsOf(e *view.Event, code holdfast.Code) organizer.CodeTerms {
 // Groups counts an event's codes by their terms, in the order of creation. The list is not nil.
 func Groups(ctx context.Context, c *client.Client, e *view.Event) ([]organizer.CodeGroup, error) {
 	groups := []organizer.CodeGroup{}
-	for code, err := range conn.Items(ctx, c, e.EventRef, query.Codes, query.None{}) {
+	for code, err := range conn.Items(ctx, c, e.EventRef, query.Codes, query.Range{}) {
 		if err != nil {
 			return nil, err
 		}

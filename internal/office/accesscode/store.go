@@ -89,7 +89,7 @@ func Inherit(ctx context.Context, c *client.Client, event holdfast.EventRef) err
 	var groups []command.PutCodes // of codes that follow each other and have the same terms
 	var revoked []holdfast.AccessCode
 	renumbering := from.Layout.Renumber(&e.Spec, true)
-	for code, err := range conn.Items(ctx, c, from.EventRef, query.Codes, query.None{}) {
+	for code, err := range conn.Items(ctx, c, from.EventRef, query.Codes, query.Range{}) {
 		if err != nil {
 			return err
 		}
@@ -144,7 +144,7 @@ func Revoke(ctx context.Context, c *client.Client, event holdfast.EventRef, code
 // codeSet returns the event's access codes, revoked ones included.
 func codeSet(ctx context.Context, c *client.Client, event holdfast.EventRef) (map[holdfast.AccessCode]bool, error) {
 	has := map[holdfast.AccessCode]bool{}
-	for code, err := range conn.Items(ctx, c, event, query.Codes, query.None{}) {
+	for code, err := range conn.Items(ctx, c, event, query.Codes, query.Range{}) {
 		if err != nil {
 			return nil, err
 		}

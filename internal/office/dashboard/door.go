@@ -20,7 +20,7 @@ import (
 func (d *Dashboard) doorPage(req *request) (err error) {
 	var page struct {
 		organizer.Attendance
-		Surplus, Latest organizer.Scans
+		Surplus, Latest organizer.ScanList
 	}
 	ctx := req.Context()
 	caller := req.caller()
@@ -39,6 +39,7 @@ func (d *Dashboard) doorPage(req *request) (err error) {
 		page.Surplus, err = organizer.ListScans.Call(ctx, caller, organizer.ScansRequest{
 			EventRef:  organizer.EventRef{Event: event},
 			Conflicts: true,
+			Limit:     100,
 		})
 		if err != nil {
 			return err

@@ -326,7 +326,7 @@ func (r *review) listChanges(all []organizer.Difference) {
 
 // paymentAccounts returns the accounts that the events of one of the person's organizations may name.
 func (req *request) paymentAccounts(organization string) ([]string, error) {
-	found, err := organizer.ListQuotas.Call(req.Context(), req.callerFor(organization), organizer.None{})
+	found, err := organizer.ListQuotas.Call(req.Context(), req.callerFor(organization), organizer.ListRequest{})
 	if len(found.Items) == 0 {
 		return nil, err
 	}

@@ -78,6 +78,9 @@ func (req *request) ReadsOrders() bool {
 	return false
 }
 
+// IsFull reports whether the page has as many orders as it can have.
+func (p searchPage) IsFull() bool { return len(p.Items) == listedOrdersMax }
+
 // Starts formats the start of an order's event, which must have a date.
 func (searchPage) Starts(o organizer.FoundOrder) string {
 	return locale.English.Time(timezone.In(o.StartsAt.UnixMilli(), o.TimeZone))

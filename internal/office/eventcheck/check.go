@@ -135,7 +135,7 @@ phases:
 		if p.Audience != eventspec.ForCodes || p.Opens.UnixMs <= now.UnixMilli() {
 			continue
 		}
-		for code, err := range conn.Items(ctx, c, e.EventRef, query.Codes, query.None{}) {
+		for code, err := range conn.Items(ctx, c, e.EventRef, query.Codes, query.Range{}) {
 			if err != nil {
 				return fmt.Sprintf("the access codes cannot be read: %v", err)
 			}

@@ -171,7 +171,7 @@ func TestTheOrganizationsFeedMissesNothing(t *testing.T) {
 		t.Helper()
 		var got []string
 		for more := true; more; {
-			page := do(s.shop, organizer.ListAllOrderChanges, organizer.ListRequest{Cursor: cursor, Limit: 2})
+			page := do(s.shop, organizer.ListAllOrderChanges, organizer.FeedRequest{Cursor: cursor, Limit: 2})
 			for _, o := range page.Items {
 				got = append(got, o.Name+":"+o.State)
 			}
@@ -201,19 +201,44 @@ func TestTheOrganizationsFeedMissesNothing(t *testing.T) {
 	refund(second[0])
 	s.cluster.SetWall(s.cluster.Wall().Add(time.Minute))
 	refund(first[0])
-	ahead, err := parseFeedCursor(do(s.shop, organizer.ListAllOrderChanges, organizer.ListRequest{Cursor: cursor}).NextCursor,
+	ahead, err := parseFeedCursor(do(s.shop, organizer.ListAllOrderChanges, organizer.FeedRequest{Cursor: cursor}).NextCursor,
 		"acme")
 	s.must(err)
 	moved := s.finish("second")
-	ahead.Places[moved.Shard-1] = feedPlace{}
+	behind, err := parseFeedCursor(cursor, "acme")
+	s.must(err)
+	ahead.Places[moved.Shard-1] = behind.Places[moved.Shard-1]
 	cursor = ahead.String()
 	_, err = admin.Of(s.client).MoveEvent(t.Context(), moved, 3-moved.Shard)
 	s.must(err)
-	feeds("C:refunded D:paid")
+	feeds("C:refunded")
+
+	// A new reader gets each order once, wherever its event is and was when it changed.
+	refund(second[1])
+	feeds("D:refunded")
+	for _, step := range []func(){
+		func() {},
+		func() {
+			_, err = admin.Of(s.client).MoveEvent(t.Context(), client.Named("second"), moved.Shard)
+			s.must(err)
+		},
+		func() { s.must(admin.Of(s.client).OffloadEvent(t.Context(), client.Named("second"))) },
+	} {
+		step()
+		feeds("")
+		cursor = ""
+		feeds("A:refunded B:refunded C:refunded D:refunded")
+	}
+
+	s.cluster.SetWall(s.cluster.Wall().Add(time.Minute))
+	since := organizer.FeedRequest{Since: s.cluster.Wall().Format(time.RFC3339)}
+	cursor = do(s.shop, organizer.ListAllOrderChanges, since).NextCursor
+	s.sellUndated("third", "E")
+	feeds("E:paid")
 
 	s.owner = s.frontend("rival")
 	for _, bad := range []string{cursor, "evt_1.17", "AA"} {
-		_, err := organizer.ListAllOrderChanges.Call(t.Context(), s.owner, organizer.ListRequest{Cursor: bad})
+		_, err := organizer.ListAllOrderChanges.Call(t.Context(), s.owner, organizer.FeedRequest{Cursor: bad})
 		if !errors.Is(err, errCursor) {
 			t.Errorf("the cursor %s: %v", bad, err)
 		}

@@ -37,8 +37,20 @@ func init() {
 
 // auditPage has cursors of a time and a count of the records at that time. Log indexes change when an event moves.
 func (c *Call) auditPage(cursor string, limit int) (organizer.AuditList, error) {
+	request := query.AuditRequest{Organization: c.User.Organization, Limit: readLimit(limit)}
+	if cursor != "" {
+		var atSameTime uint16 // a log has fewer records than this can count
+		if _, err := fmt.Sscanf(cursor, "%d.%d", &request.FromMs, &atSameTime); err != nil {
+			return organizer.AuditList{}, errCursor
+		}
+		request.Limit += uint32(atSameTime) + 1
+	}
+	var event holdfast.EventRef
+	if c.Event != nil {
+		event = c.Event.EventRef
+	}
 	var lastMs, count int64
-	records, paging, err := pageOf(c.auditRecords(), cursor, limit, timeCursor, func(r AuditRecord) string {
+	records, paging, err := pageOf(readAudit(c, c.Client, event, request), cursor, limit, timeCursor, func(r AuditRecord) string {
 		count++
 		if r.Time.UnixMilli() != lastMs {
 			lastMs = r.Time.UnixMilli()
@@ -146,12 +158,18 @@ type AuditRecord struct {
 // the last 10,000 changes of each organization; older ones remain only in the nodes' log archives. Pass the zero
 // EventRef to get the changes to users and quotas instead. The iterator stops after yielding an error.
 func ReadAudit(ctx context.Context, c *client.Client, event holdfast.EventRef) iter.Seq2[AuditRecord, error] {
+	return readAudit(ctx, c, event, query.AuditRequest{})
+}
+
+func readAudit(
+	ctx context.Context, c *client.Client, event holdfast.EventRef, q query.AuditRequest,
+) iter.Seq2[AuditRecord, error] {
 	return func(yield func(AuditRecord, error) bool) {
 		read := query.Audit
 		if event == (holdfast.EventRef{}) {
 			read = query.DirectoryAudit
 		}
-		pages, err := conn.AllPages(ctx, c, event, read, query.None{})
+		pages, err := conn.AllPages(ctx, c, event, read, q)
 		if err != nil {
 			yield(AuditRecord{}, err)
 		}

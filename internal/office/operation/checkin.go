@@ -1,7 +1,6 @@
 package operation
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"errors"
 	"strings"
@@ -133,31 +132,24 @@ func undoScan(c *Call, in *organizer.ScanRef) (organizer.Scan, error) {
 	return c.sendScan(id, &command.UndoScan{Scan: id})
 }
 
-func listScans(c *Call, in *organizer.ScansRequest) (out organizer.Scans, _ error) {
-	limit := cmp.Or(in.Limit, 100)
-	if limit < 0 || limit > 10_000 {
-		return out, apierror.Invalid("limit", "it must be from 1 to 10000")
+func listScans(c *Call, in *organizer.ScansRequest) (list organizer.ScanList, _ error) {
+	limit, err := pageLimit(in.Limit)
+	if err != nil {
+		return list, err
 	}
-	skipping := in.After != ""
-	request := query.ScansRequest{OnlyConflicts: in.Conflicts}
-	out.Scans = []organizer.Scan{}
-	for scan, err := range conn.Items(c, c.Client, c.Event.EventRef, query.Scans, request) {
-		switch {
-		case err != nil:
-			return organizer.Scans{}, err
-		case skipping:
-			skipping = scan.ID.String() != in.After
-		case len(out.Scans) == limit:
-			out.Next = out.Scans[limit-1].ID
-			return out, nil
-		default:
-			out.Scans = append(out.Scans, newScan(c.Event, scan))
-		}
+	request := query.ScansRequest{OnlyConflicts: in.Conflicts, Limit: uint8(limit)}
+	if request.Before, err = parseNumberCursor(in.Cursor); err != nil {
+		return list, err
 	}
-	if skipping {
-		return out, apierror.Invalid("after", "the list has no such scan: start again without it")
+	page, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Scans, request)
+	list.Items = []organizer.Scan{}
+	for _, scan := range page.Scans {
+		list.Items = append(list.Items, newScan(c.Event, scan))
 	}
-	return out, nil
+	if page.Next != 0 {
+		list.Paging = organizer.Paging{HasMore: true, NextCursor: formatNumberCursor(page.Next)}
+	}
+	return list, err
 }
 
 func getAttendance(c *Call, _ *organizer.EventRef) (organizer.Attendance, error) {

@@ -29,19 +29,25 @@ func init() {
 		groups, err := accesscode.Groups(c, c.Client, c.Event)
 		return organizer.CodeGroups{Items: groups}, err
 	})
-	handle(organizer.ListCodes, func(c *Call, in *organizer.EventListRequest) (organizer.CodeList, error) {
-		n := 0 // codes are never removed
-		codes, paging, err := pageOf(conn.Items(c, c.Client, c.Event.EventRef, query.Codes, query.None{}), in.Cursor, in.Limit, numberCursor,
-			func(holdfast.Code) string {
-				n++
-				return fmt.Sprintf("%010d", n)
-			})
-		list := organizer.CodeList{Items: []organizer.Code{}, Paging: paging}
-		for _, code := range codes {
-			list.Items = append(list.Items, NewCode(c.Event, code))
-		}
+	handle(organizer.ListCodes, listCodes)
+}
+
+// listCodes has cursors that count the codes so far, because codes are never removed.
+func listCodes(c *Call, in *organizer.EventListRequest) (list organizer.CodeList, _ error) {
+	count, err := parseNumberCursor(in.Cursor)
+	if err != nil {
 		return list, err
+	}
+	rest := conn.Items(c, c.Client, c.Event.EventRef, query.Codes, query.Range{From: count, Limit: readLimit(in.Limit)})
+	codes, paging, err := pageOf(rest, in.Cursor, in.Limit, numberCursor, func(holdfast.Code) string {
+		count++
+		return formatNumberCursor(count)
 	})
+	list = organizer.CodeList{Items: []organizer.Code{}, Paging: paging}
+	for _, code := range codes {
+		list.Items = append(list.Items, NewCode(c.Event, code))
+	}
+	return list, err
 }
 
 func putCodes(c *Call, in *organizer.CodesRequest) (count organizer.CodeCount, err error) {
@@ -94,7 +100,7 @@ func exportCodes(c *Call, _ *organizer.EventRef) (organizer.File, error) {
 	write := func(w io.Writer) error {
 		buffered := bufio.NewWriter(w)
 		lines := json.NewEncoder(buffered)
-		for code, err := range conn.Items(c, c.Client, c.Event.EventRef, query.Codes, query.None{}) {
+		for code, err := range conn.Items(c, c.Client, c.Event.EventRef, query.Codes, query.Range{}) {
 			if err == nil {
 				err = lines.Encode(NewCode(c.Event, code))
 			}

@@ -89,7 +89,7 @@ func TestReadsThatSpanDatesAreTheSameWhenThoseAreOffloaded(t *testing.T) {
 			progress, err := conn.Ask(s.Context(), s.client, june, query.Progress, query.None{})
 			s.must(err)
 			uses := uint32(0)
-			for code, err := range conn.Items(s.Context(), s.client, june, query.Codes, query.None{}) {
+			for code, err := range conn.Items(s.Context(), s.client, june, query.Codes, query.Range{}) {
 				s.must(err)
 				uses += code.Uses
 			}

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"hash/crc32"
 	"slices"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -12,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/codec"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
 // This file has the order feed of a whole organization. Each shard keeps its part of the feed sorted. A page merges the
@@ -27,6 +29,7 @@ type feedCursor struct {
 	_ struct{} `cbor:",toarray"`
 	// Organization is a checksum of its name. The cursor of another organization would skip changes.
 	Organization uint32
+	Since        uint64      // the change number at which a shard begins that has no place yet
 	Places       []feedPlace // of shard 1 first; those of the last shards may be missing
 }
 
@@ -58,8 +61,8 @@ func (c *feedCursor) String() string {
 }
 
 func (c *feedCursor) placeOn(shard holdfast.ShardID) query.OrderChange {
-	if int(shard) > len(c.Places) {
-		return query.OrderChange{}
+	if int(shard) > len(c.Places) || c.Places[shard-1] == (feedPlace{}) {
+		return query.OrderChange{Number: c.Since}
 	}
 	p := c.Places[shard-1]
 	return query.OrderChange{Number: p.Number, Event: p.Event, Position: p.Position}
@@ -77,7 +80,7 @@ type shardChange struct {
 	shard holdfast.ShardID
 }
 
-func listAllOrderChanges(c *Call, in *organizer.ListRequest) (list organizer.OrderList, _ error) {
+func listAllOrderChanges(c *Call, in *organizer.FeedRequest) (list organizer.OrderList, _ error) {
 	limit, err := pageLimit(in.Limit)
 	if err != nil {
 		return list, err
@@ -85,6 +88,13 @@ func listAllOrderChanges(c *Call, in *organizer.ListRequest) (list organizer.Ord
 	cursor, err := parseFeedCursor(in.Cursor, c.User.Organization)
 	if err != nil {
 		return list, err
+	}
+	if in.Since != "" && in.Cursor == "" {
+		since, err := time.Parse(time.RFC3339, in.Since)
+		if err != nil {
+			return list, apierror.Invalid("since", "give a time such as 2027-03-01T00:00:00Z")
+		}
+		cursor.Since = uint64(max(since.UnixMilli(), 0)) * 1000 // a change's number is at least its time in microseconds
 	}
 	changes, err := c.changesAfter(&cursor, limit+1)
 	if err != nil {
@@ -128,7 +138,8 @@ func firstFeedPage(changes []shardChange, limit int) []shardChange {
 	return changes
 }
 
-// ordersOfChanges reads the order of each change. An event that has moved meanwhile is read on its new shard.
+// ordersOfChanges reads the order of each change. An event that has moved is read on its new shard. It leaves out an order
+// that has changed again, because the feed has that later change too.
 func (c *Call) ordersOfChanges(changes []shardChange) ([]organizer.Order, error) {
 	indexes := map[holdfast.EventRef][]int{}
 	for i, change := range changes {
@@ -143,7 +154,7 @@ func (c *Call) ordersOfChanges(changes []shardChange) ([]organizer.Order, error)
 		}
 		there := *c
 		there.Event = &view.Event{EventRef: event}
-		page, _, err := there.orderPage(q, len(ofEvent))
+		page, numbers, err := there.orderPage(q, len(ofEvent))
 		if err != nil {
 			return nil, err
 		}
@@ -152,8 +163,10 @@ func (c *Call) ordersOfChanges(changes []shardChange) ([]organizer.Order, error)
 				Message: "the cluster was restored during the request; try again"}
 		}
 		for k, i := range ofEvent {
-			orders[i] = page.Items[k]
+			if numbers[k] == changes[i].Number {
+				orders[i] = page.Items[k]
+			}
 		}
 	}
-	return orders, nil
+	return slices.DeleteFunc(orders, func(o organizer.Order) bool { return o.Order == "" }), nil
 }

@@ -62,24 +62,25 @@ func listOrderChanges(c *Call, in *organizer.OrderListRequest) (list organizer.O
 			return list, errCursor
 		}
 	}
-	list, last, err := c.orderPage(q, in.Limit)
-	list.NextCursor = prefix + strconv.FormatUint(max(last, q.AfterChange), 10)
+	list, changes, err := c.orderPage(q, in.Limit)
+	last := slices.Max(append(changes, q.AfterChange))
+	list.NextCursor = prefix + strconv.FormatUint(last, 10)
 	return list, err
 }
 
-// orderPage reads a page of orders with their buyers. It also returns the number of the last one's latest change.
-func (c *Call) orderPage(q query.FeedRequest, limit int) (list organizer.OrderList, lastChange uint64, err error) {
+// orderPage reads a page of orders with their buyers. It also returns the number of each one's latest change.
+func (c *Call) orderPage(q query.FeedRequest, limit int) (list organizer.OrderList, changes []uint64, err error) {
 	if limit, err = pageLimit(limit); err != nil {
-		return list, 0, err
+		return list, nil, err
 	}
 	q.Limit = uint32(limit)
 	page, err := conn.Ask(c, c.DataClient, c.Event.EventRef, query.OrderFeed, q)
 	if err != nil {
-		return list, 0, err
+		return list, nil, err
 	}
 	// Read the event after its orders, so that it has all their seats.
 	if *c.Event, err = c.DataClient.Event(c, c.Event.EventRef); err != nil {
-		return list, 0, err
+		return list, nil, err
 	}
 	for i := range page.Orders {
 		page.Orders[i].Event = c.Event.EventRef
@@ -88,16 +89,15 @@ func (c *Call) orderPage(q query.FeedRequest, limit int) (list organizer.OrderLi
 	if c.Vault != nil {
 		persons, err = c.Vault.DecryptPage(c, c.DataClient, query.OrderPage{Orders: page.Orders, Persons: page.Persons})
 		if err != nil {
-			return list, 0, err
+			return list, nil, err
 		}
 	}
 	list.Items = []organizer.Order{}
 	list.HasMore = page.More
 	for i, o := range page.Orders {
 		list.Items = append(list.Items, c.ShowOrder(report.Order{Order: o, Person: persons[i]}))
-		lastChange = page.Changes[i]
 	}
-	return list, lastChange, nil
+	return list, page.Changes, nil
 }
 
 // beginSearch checks the state that a search asks for, and admits the search.
@@ -120,18 +120,12 @@ func searchOrders(c *Call, in *organizer.OrderSearch) (list organizer.OrderList,
 		return list, err
 	}
 	defer free()
-	found := in.Cursor == ""
-	afterCursor := func(yield func(report.Order, error) bool) {
-		for o, err := range c.finder().Find(c, in.Query) {
-			if !found && err == nil {
-				found = o.ID.String() == in.Cursor
-			} else if !yield(o, err) {
-				return
-			}
-		}
+	finder, err := c.finderAfter(in.Cursor)
+	if err != nil {
+		return list, err
 	}
 	list.Items = []organizer.Order{}
-	for o, err := range ordersearch.InState(afterCursor, in.State) {
+	for o, err := range ordersearch.InState(finder.Find(c, in.Query), in.State) {
 		if err != nil {
 			return list, err
 		}
@@ -142,10 +136,20 @@ func searchOrders(c *Call, in *organizer.OrderSearch) (list organizer.OrderList,
 		list.Items = append(list.Items, c.ShowOrder(o))
 		list.NextCursor = o.ID.String()
 	}
-	if !found {
-		return list, errCursor
-	}
 	return list, nil
+}
+
+// finderAfter returns a finder whose search goes on after the order that a cursor names. The cursor may be empty.
+func (c *Call) finderAfter(cursor string) (f ordersearch.Finder, err error) {
+	f = c.finder()
+	if cursor == "" {
+		return f, nil
+	}
+	if f.After.Position, err = c.positionOf(cursor); err != nil {
+		return f, err
+	}
+	f.After.Order, err = holdfast.ParseOrderID(cursor)
+	return f, err
 }
 
 func exportOrders(c *Call, in *organizer.OrderExport) (file organizer.File, err error) {

@@ -2,8 +2,10 @@ package operation
 
 import (
 	"cmp"
+	"fmt"
 	"iter"
 	"regexp"
+	"strconv"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -19,6 +21,7 @@ var (
 	numberCursor  = regexp.MustCompile(`^\d{10}$`)
 	timeCursor    = regexp.MustCompile(`^\d{13}\.\d{5,}$`)
 	addressCursor = regexp.MustCompile(`^[a-z0-9-]+ .+@`)
+	nameCursor    = regexp.MustCompile(`^[a-z0-9-]+$`)
 )
 
 // pageLimit checks the limit of a list's request, and fills in the default.
@@ -27,6 +30,26 @@ func pageLimit(limit int) (int, error) {
 		return 0, apierror.Invalid("limit", "it is 1 to %d", query.FeedOrdersMax)
 	}
 	return cmp.Or(limit, limitDefault), nil
+}
+
+func formatNumberCursor(number uint32) string { return fmt.Sprintf("%010d", number) }
+
+// parseNumberCursor is the inverse of formatNumberCursor. It returns 0 for the empty cursor.
+func parseNumberCursor(cursor string) (uint32, error) {
+	if cursor == "" {
+		return 0, nil
+	}
+	number, err := strconv.ParseUint(cursor, 10, 32)
+	if err != nil || number == 0 || !numberCursor.MatchString(cursor) {
+		return 0, errCursor
+	}
+	return uint32(number), nil
+}
+
+// readLimit returns how many items after the cursor pageOf needs to see, for the limit of a request.
+func readLimit(limit int) uint32 {
+	limit, _ = pageLimit(limit) // pageOf refuses a wrong one
+	return uint32(limit) + 1
 }
 
 // pageOf returns the items that come after a cursor, up to the limit. cursorOf returns an item's cursor. Cursors must

@@ -9,9 +9,11 @@ import (
 
 func init() { handle(organizer.ListQuotas, listQuotas) }
 
-func listQuotas(c *Call, _ *organizer.None) (organizer.OrganizationList, error) {
-	all, err := conn.AskDirectory(c, c.Client, query.Organizations, query.OrganizationsRequest{Name: c.User.Organization})
-	list := organizer.OrganizationList{Items: []organizer.Organization{}}
+func listQuotas(c *Call, in *organizer.ListRequest) (organizer.OrganizationList, error) {
+	request := query.OrganizationsRequest{Name: c.User.Organization, After: in.Cursor, Limit: readLimit(in.Limit)}
+	all, paging, err := pageOf(listOf(conn.AskDirectory(c, c.Client, query.Organizations, request)), in.Cursor, in.Limit,
+		nameCursor, func(usage holdfast.OrganizationUsage) string { return usage.Organization.Name })
+	list := organizer.OrganizationList{Items: []organizer.Organization{}, Paging: paging}
 	for _, usage := range all {
 		out := organizer.Organization{
 			Name:            usage.Organization.Name,

@@ -42,7 +42,7 @@ var SearchTimeMax = 25 * time.Second
 func init() { handle(organizer.FindOrders, findOrders) }
 
 func findOrders(c *Call, in *organizer.FindRequest) (out organizer.FoundOrders, err error) {
-	s := orderSearch{Call: c, in: in}
+	s := orderSearch{Call: c, in: in, scope: query.EventsRequest{Organization: c.User.Organization, Show: in.Show}}
 	if s.limit, err = pageLimit(in.Limit); err != nil {
 		return out, err
 	}
@@ -56,16 +56,18 @@ func findOrders(c *Call, in *organizer.FindRequest) (out organizer.FoundOrders, 
 	defer free()
 	ctx, cancel := context.WithTimeout(c, SearchTimeMax)
 	defer cancel()
+	if err := s.parseCursor(); err != nil {
+		return out, err
+	}
 	if in.Event != "" {
 		e, err := s.eventNamed(in.Event)
 		if err != nil {
 			return out, err
 		}
+		if in.Cursor != "" && s.resumed != e.ID {
+			return out, errCursor
+		}
 		return s.run(ctx, []query.EventWithOrders{{ID: e.ID, Shard: e.Shard, Name: e.Name, Orders: e.Orders}}, false)
-	}
-	s.scope = query.EventsRequest{Organization: c.User.Organization, Show: in.Show}
-	if s.scope.Before, err = holdfast.ParseEventID(in.Cursor); err != nil && in.Cursor != "" {
-		return out, errCursor
 	}
 	s.keys = ordersearch.KeysOf(in.Query)
 	if s.keys != (ordersearch.Keys{}) {
@@ -83,6 +85,23 @@ type orderSearch struct {
 	limit int
 	scope query.EventsRequest
 	keys  ordersearch.Keys
+	// The search goes on in the event `resumed`, after the order `after` unless that is empty.
+	resumed holdfast.EventID
+	after   string
+}
+
+// parseCursor reads the id of the next event. If the page before has ended within it, a dot and its last order follow.
+func (s *orderSearch) parseCursor() (err error) {
+	if s.in.Cursor == "" {
+		return nil
+	}
+	var event string
+	event, s.after, _ = strings.Cut(s.in.Cursor, ".")
+	if s.resumed, err = holdfast.ParseEventID(event); err != nil {
+		return errCursor
+	}
+	s.scope.Before = s.resumed + 1
+	return nil
 }
 
 // An eventLister returns the events of the search's scope that are worth reading, the newest first.
@@ -155,7 +174,7 @@ func (s *orderSearch) run(ctx context.Context, events []query.EventWithOrders,
 		isDone := spent >= searchBudget || len(found.exact) >= s.limit || time.Until(deadline) < SearchTimeMax/2
 		if i > 0 && isDone || seeksSimilarAddress && spent+cost > similarBudget {
 			out.HasMore = true
-			out.NextCursor = (next.ID + 1).String()
+			out.NextCursor = next.ID.String()
 			break
 		}
 		spent += cost
@@ -169,6 +188,12 @@ func (s *orderSearch) run(ctx context.Context, events []query.EventWithOrders,
 			out.Unfinished = append(out.Unfinished, next.Name)
 		default:
 			return out, err
+		}
+		if len(found.exact) > s.limit {
+			found.exact = found.exact[:s.limit]
+			out.HasMore = true
+			out.NextCursor = next.ID.String() + "." + found.exact[s.limit-1].Order.Order
+			break
 		}
 	}
 	out.Items = append(append([]organizer.FoundOrder{}, found.exact...), found.similar...)
@@ -185,9 +210,17 @@ type ranking struct{ exact, similar []organizer.FoundOrder }
 func (s *orderSearch) searchEvent(ctx context.Context, e *view.Event, lookUp bool, found *ranking) error {
 	c := *s.Call
 	c.Event = e
-	search := c.finder().Search
+	after := ""
+	if e.ID == s.resumed {
+		after = s.after
+	}
+	finder, err := c.finderAfter(after)
+	if err != nil {
+		return err
+	}
+	search := finder.Search
 	if lookUp {
-		search = c.finder().LookUp
+		search = finder.LookUp
 	}
 	for match, err := range search(ctx, s.in.Query) {
 		if err != nil {

@@ -81,3 +81,20 @@ func TestASearchStopsAtItsBudget(t *testing.T) {
 		t.Errorf("a search for nothing: %v", err)
 	}
 }
+
+func TestASearchHasPagesWithinAnEvent(t *testing.T) {
+	s := newShop(t)
+	s.sellTo("spring", "Lopez", "Rossi")
+	s.sellTo("summer", "Rossi", "Lopez", "Rossi", "Rossi")
+	for _, text := range []string{"rossi", "rossi@example.org"} {
+		cursor := s.finds(organizer.FindRequest{Query: text, Limit: 2}, "summer:Rossi summer:Rossi more")
+		s.finds(organizer.FindRequest{Query: text, Limit: 2, Cursor: cursor}, "summer:Rossi spring:Rossi")
+	}
+	all := organizer.FindRequest{Event: "summer", Limit: 3}
+	all.Cursor = s.finds(all, "summer:Rossi summer:Lopez summer:Rossi more")
+	s.finds(all, "summer:Rossi")
+	all.Event = "spring"
+	if _, err := organizer.FindOrders.Call(t.Context(), s.owner, all); !errors.Is(err, errCursor) {
+		t.Errorf("the cursor of another event: %v", err)
+	}
+}

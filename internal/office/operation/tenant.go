@@ -2,14 +2,12 @@ package operation
 
 import (
 	"errors"
-	"iter"
 	"slices"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -71,23 +69,6 @@ func (c *Call) eventNamed(name string) (view.Event, error) {
 func (c *Call) eventPage(filter holdfast.EventFilter) (holdfast.EventPage, error) {
 	filter.Organization = c.User.Organization
 	return c.Client.EventPage(c, filter)
-}
-
-// auditRecords lists the audit log of the call's event, or else that of its organization.
-func (c *Call) auditRecords() iter.Seq2[AuditRecord, error] {
-	if c.Event != nil {
-		return ReadAudit(c, c.Client, c.Event.EventRef)
-	}
-	return func(yield func(AuditRecord, error) bool) {
-		for r, err := range ReadAudit(c, c.Client, holdfast.EventRef{}) {
-			if err == nil && c.operatorHides(command.OrganizationOf(r.Command)) {
-				continue
-			}
-			if !yield(r, err) {
-				return
-			}
-		}
-	}
 }
 
 // operatorHides reports whether the caller is an operator who has asked for another organization's items only. The lists

@@ -20,7 +20,8 @@ import (
 
 func init() {
 	handle(organizer.ListUsers, func(c *Call, in *organizer.ListRequest) (list organizer.UserList, err error) {
-		list.Items, list.Paging, err = pageOf(listOf(c.users()), in.Cursor, in.Limit, addressCursor, addressOf)
+		users := listOf(conn.AskDirectory(c, c.Client, query.Users, c.usersRequest(in, false)))
+		list.Items, list.Paging, err = pageOf(users, in.Cursor, in.Limit, addressCursor, addressOf)
 		return list, err
 	})
 	handle(organizer.PutUser, putUser)
@@ -32,7 +33,11 @@ func init() {
 	})
 	handle(organizer.CreateAPIKey, createAPIKey)
 	handle(organizer.ListAPIKeys, func(c *Call, in *organizer.ListRequest) (organizer.APIKeyList, error) {
-		users, paging, err := pageOf(listOf(c.keys()), in.Cursor, in.Limit, addressCursor,
+		if c.User.Organization == "" {
+			return organizer.APIKeyList{}, apierror.Invalid("organization", "name one")
+		}
+		keys := listOf(conn.AskDirectory(c, c.Client, query.Members, c.usersRequest(in, true)))
+		users, paging, err := pageOf(keys, in.Cursor, in.Limit, addressCursor,
 			func(key organization.Member) string { return addressOf(key.User) })
 		list := organizer.APIKeyList{Items: []organizer.APIKey{}, Paging: paging}
 		for _, u := range users {
@@ -113,6 +118,13 @@ func (c *Call) limitLinks(address string) error {
 
 // addressOf is a user's cursor. It has the organization, because an operator may list the users of all.
 func addressOf(u holdfast.User) string { return u.Organization + " " + u.Mail }
+
+// usersRequest asks for what pageOf needs of the people or of the API keys.
+func (c *Call) usersRequest(in *organizer.ListRequest, keys bool) query.UsersRequest {
+	page := query.UserPage{Keys: keys, Limit: readLimit(in.Limit)}
+	page.AfterOrganization, page.AfterMail, _ = strings.Cut(in.Cursor, " ")
+	return query.UsersRequest{Organization: c.User.Organization, Page: page}
+}
 
 func (c *Call) keyOf(u organization.Member) organizer.APIKey {
 	name, fingerprint, _ := apikey.Describe(u.Mail)

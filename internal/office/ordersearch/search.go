@@ -32,7 +32,17 @@ type Finder struct {
 	// operator role, so the caller must check the permissions of the person who asks.
 	Client *client.Client
 	Vault  *person.Vault // decrypts personal data; nil means names and mail addresses are not available
+	// After, unless it is zero, is the last order of the page before. Search, Find and LookUp go on after it.
+	After Place
 }
+
+// Place names an order, and its position in the event's order of sale.
+type Place struct {
+	Order    holdfast.OrderID
+	Position uint32
+}
+
+func (f Finder) isFirstPage() bool { return f.After == Place{} }
 
 // Order reads an order together with its buyer's personal data. If the order belongs to an event other than f.Event, it
 // returns an error of kind holdfast.NotFound.
@@ -82,7 +92,11 @@ func (f Finder) Search(ctx context.Context, text string) iter.Seq2[Match, error]
 			yield(Match{}, err)
 			return
 		}
-		for o, err := range report.Orders(ctx, f.Client, f.Vault, f.Event.EventRef) {
+		var rest query.Range
+		if !f.isFirstPage() {
+			rest.From = f.After.Position + 1
+		}
+		for o, err := range report.OrdersIn(ctx, f.Client, f.Vault, f.Event.EventRef, rest) {
 			fits := same
 			if err == nil && text != "" {
 				fits = q.likenessOf(&o)
@@ -138,7 +152,7 @@ func KeysOf(text string) (keys Keys) {
 func (f Finder) LookUp(ctx context.Context, text string) iter.Seq2[Match, error] {
 	text = strings.TrimSpace(text)
 	return func(yield func(Match, error) bool) {
-		if f.findNamed(ctx, text, yield) || f.findByAddress(ctx, text, yield) {
+		if f.findNamed(ctx, text, yield) || f.findByAddress(ctx, text, yield) || !f.isFirstPage() {
 			return
 		}
 		if o, err := f.orderWithCode(ctx, TrimTicketNumber(text)); !errors.Is(err, holdfast.NotFound) {
@@ -154,7 +168,7 @@ func (f Finder) findNamed(ctx context.Context, text string, yield func(Match, er
 	if named && err == nil {
 		o, err = f.Order(ctx, id)
 	}
-	if named && !errors.Is(err, holdfast.NotFound) {
+	if named && f.isFirstPage() && !errors.Is(err, holdfast.NotFound) {
 		yield(Match{Order: o}, err)
 	}
 	return named
@@ -162,7 +176,7 @@ func (f Finder) findNamed(ctx context.Context, text string, yield func(Match, er
 
 // findByAddress is the fast path of Search for a complete email address: the shard looks up the orders by the address's
 // hash, first those of the buyer, and then those with a ticket that the address holds. It passes them to yield, and
-// reports whether it called yield at all.
+// reports whether the address has any.
 func (f Finder) findByAddress(ctx context.Context, text string, yield func(Match, error) bool) (found bool) {
 	if f.Vault == nil {
 		return false
@@ -171,7 +185,17 @@ func (f Finder) findByAddress(ctx context.Context, text string, yield func(Match
 	if contact == (holdfast.MailHash{}) {
 		return false
 	}
+	skipping := !f.isFirstPage()
+	isOfEarlierPage := func(id holdfast.OrderID) bool {
+		wasSkipping := skipping
+		skipping = skipping && id != f.After.Order
+		found = found || wasSkipping
+		return wasSkipping
+	}
 	for order, err := range f.Client.OrdersOf(ctx, f.Event.EventRef, contact) {
+		if err == nil && isOfEarlierPage(order.ID) {
+			continue
+		}
 		o := report.Order{Order: order}
 		hasPerson := false
 		if err == nil {
@@ -186,17 +210,20 @@ func (f Finder) findByAddress(ctx context.Context, text string, yield func(Match
 		}
 	}
 	for order, err := range f.Client.OrdersHeldBy(ctx, f.Event.EventRef, contact) {
+		if err == nil && (order.MailHash == contact || isOfEarlierPage(order.ID)) { // the first was found above
+			continue
+		}
 		var o report.Order
 		if err == nil {
 			o, err = f.Order(ctx, order.ID)
 		}
-		if err == nil && o.MailHash == contact { // it was found above
-			continue
-		}
 		found = true
 		if !yield(Match{Order: o}, err) || err != nil {
-			break
+			return true
 		}
+	}
+	if found && skipping {
+		yield(Match{}, invalid("cursor", "its order no longer has this address: search again"))
 	}
 	return found
 }

@@ -40,13 +40,20 @@ type Order struct {
 func Orders(
 	ctx context.Context, c *client.Client, vault *person.Vault, event holdfast.EventRef,
 ) iter.Seq2[Order, error] {
+	return OrdersIn(ctx, c, vault, event, query.Range{})
+}
+
+// OrdersIn is Orders for a range of the orders.
+func OrdersIn(
+	ctx context.Context, c *client.Client, vault *person.Vault, event holdfast.EventRef, part query.Range,
+) iter.Seq2[Order, error] {
 	return func(yield func(Order, error) bool) {
 		var pacer pace.Pacer
 		read := query.Report
 		if vault != nil {
 			read = query.ReportWithPersons
 		}
-		for page, err := range conn.Pages(ctx, c, event, read, query.None{}) {
+		for page, err := range conn.Pages(ctx, c, event, read, part) {
 			persons := make([]person.Person, len(page.Orders))
 			if err == nil && vault != nil {
 				persons, err = vault.DecryptPage(ctx, c, page)

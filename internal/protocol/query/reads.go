@@ -43,10 +43,10 @@ var (
 	Order    = define[OrderRequest, holdfast.Order]("order", programs|office, Short)
 	OrdersOf = define[OrdersOfRequest, []holdfast.Order]("orders_of", programs|office, FromView|Paged)
 	Orders   = define[OrdersRequest, []holdfast.Order]("orders", trusted|office, FromView|Paged)
-	Report   = define[None, OrderPage]("report", trusted|office, FromView|Paged|Paced)
+	Report   = define[Range, OrderPage]("report", trusted|office, FromView|Paged|Paced)
 	Code     = define[CodeRequest, holdfast.Code]("code", programs|role.Owner|role.Auditor, Short)
 	Invited  = define[InvitedRequest, bool]("invited", programs, 0)
-	Codes    = define[None, []holdfast.Code]("codes", trusted|role.Owner|role.Auditor, FromView|Paged)
+	Codes    = define[Range, []holdfast.Code]("codes", trusted|role.Owner|role.Auditor, FromView|Paged)
 )
 
 // HoldObstacle asks a shard's leader why it would refuse every hold now. The answer is empty if it would not.
@@ -91,15 +91,16 @@ var (
 var (
 	DoorList = define[None, []holdfast.DoorTicket]("door_list", trusted|role.Owner|role.BoxOffice|role.CheckIn,
 		FromView|Paged)
-	Scans      = define[ScansRequest, []holdfast.Scan]("scans", trusted|role.AnyUser, FromView|Paged)
+	Scans      = define[ScansRequest, ScanPage]("scans", trusted|role.AnyUser, FromView)
 	Attendance = define[None, holdfast.Attendance]("attendance", trusted|role.AnyUser, FromView)
 )
 
 // Buyers' personal data, encrypted.
 var (
 	Person            = define[HoldRequest, []byte]("person", trusted, Short)
+	PersonsOf         = define[PersonsOfRequest, []PersonMatch]("persons_of", trusted, FromView|Paged)
 	OrderFeed         = define[FeedRequest, FeedPage]("order_feed", trusted, FromView|NeverStale)
-	ReportWithPersons = define[None, OrderPage]("report_with_persons", trusted, FromView|Paged|Paced)
+	ReportWithPersons = define[Range, OrderPage]("report_with_persons", trusted, FromView|Paged|Paced)
 )
 
 // The waiting room. Each page of a DrawRecord is the whole record with a part of its batches.
@@ -126,9 +127,8 @@ var (
 
 // Administration.
 var (
-	Audit = define[None, AuditPage]("audit", role.Operator|role.Owner|role.Auditor,
-		FromView|Paged|NeverStale)
-	DirectoryAudit = define[None, AuditPage]("directory_audit", role.Operator|role.Owner|role.Auditor,
+	Audit          = define[AuditRequest, AuditPage]("audit", role.Operator|role.Owner|role.Auditor, Paged|NeverStale)
+	DirectoryAudit = define[AuditRequest, AuditPage]("directory_audit", role.Operator|role.Owner|role.Auditor,
 		OfDirectory|Paged|NeverStale)
 	Users         = define[UsersRequest, []holdfast.User]("users", trusted|role.Owner, OfDirectory|NeverStale)
 	Organizations = define[OrganizationsRequest, []holdfast.OrganizationUsage]("organizations",

@@ -126,8 +126,52 @@ type Holder struct {
 	Person   []byte
 }
 
-// ScansRequest asks for all scans, or only for the entries too many.
-type ScansRequest struct{ OnlyConflicts bool }
+// Range asks for a part of a list that only grows at its end, such as an event's orders or access codes. The zero value
+// asks for all.
+type Range struct {
+	From  uint32 `cbor:",omitzero"` // the position of the first item, counted from 0
+	Limit uint32 `cbor:",omitzero"` // the most items; 0: no limit
+}
+
+// Within returns the bounds of the range in a list of this length, as for a slice.
+func (q Range) Within(length int) (first, end int) {
+	first = int(min(uint64(q.From), uint64(length)))
+	if q.Limit == 0 {
+		return first, length
+	}
+	return first, first + int(min(uint64(q.Limit), uint64(length-first)))
+}
+
+// ScansRequest asks for a page of an event's scans, the last to arrive first.
+type ScansRequest struct {
+	OnlyConflicts bool   // only the entries too many
+	Before        uint32 `cbor:",omitzero"` // ScanPage.Next of the page before
+	Limit         uint8
+}
+
+// ScanPage answers a ScansRequest.
+type ScanPage struct {
+	Scans []holdfast.Scan
+	Next  uint32 // 0 on the last page
+}
+
+// AuditRequest asks for records of an audit log, oldest first. The zero value asks for all that the caller may see.
+type AuditRequest struct {
+	Organization string `cbor:",omitzero"` // of the directory's log; a user always gets their own
+	FromMs       int64  `cbor:",omitzero"` // only records of this Unix time in milliseconds, or later ones
+	Limit        uint32 `cbor:",omitzero"` // 0: no limit
+}
+
+// PersonsOfRequest asks whose personal data in an event may have a mail address.
+type PersonsOfRequest struct{ MailHash holdfast.MailHash }
+
+// PersonMatch names the personal data of a hold, an order, a transfer or a waitlist entry.
+type PersonMatch struct {
+	Hold holdfast.HoldID
+	// Certain is true if it has the hash that was asked for. Otherwise it has no hash, and only its decrypted address can
+	// tell. There may be no such data.
+	Certain bool
+}
 
 // FeedOrdersMax limits a FeedPage.
 const FeedOrdersMax = 200
@@ -178,7 +222,17 @@ func (q *QueueEntryRequest) Validate() error {
 type VisitorRequest struct{ Buyer holdfast.BuyerID }
 
 // UsersRequest asks for the users that match both fields. An empty field matches all.
-type UsersRequest struct{ Organization, Mail string }
+type UsersRequest struct {
+	Organization, Mail string
+	Page               UserPage `cbor:",omitzero"`
+}
+
+// UserPage asks for a page of the people or of the API keys, which are ordered by organization and address.
+type UserPage struct {
+	Keys                         bool
+	AfterOrganization, AfterMail string
+	Limit                        uint32 // 0: all users, people and keys alike
+}
 
 // SessionAnswer says what a staff session may do now.
 type SessionAnswer struct {
@@ -200,7 +254,11 @@ type WebhooksRequest struct {
 }
 
 // OrganizationsRequest asks for one organization or, if Name is empty, for all.
-type OrganizationsRequest struct{ Name string }
+type OrganizationsRequest struct {
+	Name  string
+	After string `cbor:",omitzero"` // only names that come after this one
+	Limit uint32 `cbor:",omitzero"` // 0: no limit
+}
 
 // MoveRequest asks what a shard knows of an event's latest move.
 type MoveRequest struct {

@@ -38,6 +38,9 @@ type Log struct {
 	shares []share // sorted by compare; none is empty
 	bytes  int     // sum over the shares
 	added  uint64  // number of records ever added
+
+	byEvent        index[holdfast.EventID]
+	byOrganization index[string]
 }
 
 type share struct {
@@ -129,6 +132,7 @@ func (l *Log) append(r *Record) (at, in int) {
 	}
 	s := &l.shares[at]
 	l.added++
+	l.addToIndexes(r)
 	kind, intent := command.IntentOf(r.Command)
 	in, found = slices.BinarySearchFunc(s.groups, group{author: r.Author, kind: kind}, group.compare)
 	if !found {
@@ -187,6 +191,7 @@ func (l *Log) dropFromLargestGroup(s *share) {
 func (l *Log) drop(s *share, in, index int) {
 	g := &s.groups[in]
 	size := g.records[index].bytes()
+	l.removeFromIndexes(g.records[index].Record)
 	if index == 0 {
 		g.records = g.records[1:]
 	} else {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
@@ -103,8 +104,17 @@ var answers = query.Table(
 // members returns the users that match a request, ordered by organization and address. The roles of one address are
 // ordered by age instead. The first is the person's default, so an organization that adds or promotes a person comes last.
 func (m *Machine) members(c *query.Call, q query.UsersRequest) (found []organization.Member) {
-	for _, u := range m.users {
-		if matches(c, q, u.User) {
+	if c.User.Role != holdfast.NoRole {
+		q.Organization = cmp.Or(q.Organization, c.User.Organization)
+	}
+	first, _ := m.findUser(q.Organization, "")
+	afterCursor, _ := m.findUser(q.Page.AfterOrganization, q.Page.AfterMail+"\x00")
+	isPage := q.Page.Limit != 0
+	for _, u := range m.users[max(first, afterCursor):] {
+		if q.Organization != "" && u.Organization != q.Organization || isPage && len(found) == int(q.Page.Limit) {
+			break
+		}
+		if matches(c, q, u.User) && (!isPage || apikey.Is(u.Mail) == q.Page.Keys) {
 			found = append(found, u)
 		}
 	}

@@ -38,6 +38,9 @@ func (m *Machine) Check() []Violation {
 	broken := func(rule, format string, args ...any) {
 		found = append(found, Violation{Rule: rule, Detail: fmt.Sprintf(format, args...)})
 	}
+	if !m.audit.IndexesAreRight() {
+		broken(ruleNumbers, "the indexes of the audit log are wrong")
+	}
 	names := map[string]bool{}
 	events := make([]int, m.shardCount)
 	ofOrganization := map[string]int{}

@@ -184,6 +184,11 @@ func (m *Machine) undoCommand(cmd []byte) (undo []byte, organization string) {
 // Audit returns the latest audit records in a new slice, oldest first. The caller must not modify them.
 func (m *Machine) Audit() []*auditlog.Record { return m.audit.Records() }
 
+// AuditOf returns records of the audit log, as auditlog.Log.OfOrganization does.
+func (m *Machine) AuditOf(organization string, fromMs int64, limit uint32) []*auditlog.Record {
+	return m.audit.OfOrganization(organization, fromMs, limit)
+}
+
 // compareUsers orders users by organization and mail address.
 func compareUsers(a, b holdfast.User) int {
 	return cmp.Or(cmp.Compare(a.Organization, b.Organization), cmp.Compare(a.Mail, b.Mail))

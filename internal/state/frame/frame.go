@@ -318,3 +318,15 @@ func (f *Reader) Finish() error {
 	}
 	return f.err
 }
+
+// Text writes a string with its length, as a record of its own.
+func (f *Writer) Text(text string) {
+	f.Record()
+	f.U32(uint32(len(text)))
+	f.Long([]byte(text))
+}
+
+// Text reads what Writer.Text has written. It fails if the string has more than bytesMax bytes.
+func (f *Reader) Text(bytesMax int) string {
+	return string(f.Long(f.Count("bytes of a text", bytesMax)))
+}

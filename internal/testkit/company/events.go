@@ -17,6 +17,9 @@ import (
 
 const (
 	offloadAfterDays = 30 // as a node does by default
+	// finishedInMemory is about how many finished events stay in memory at most. A node offloads earlier, too, when a shard
+	// has a few more.
+	finishedInMemory = 200
 	// checkedInEventsMax is how many events have guests at their doors. Scans would make up most of a large company's
 	// commands.
 	checkedInEventsMax = 200
@@ -136,6 +139,9 @@ func (b *builder) planFurtherEvents() {
 		if !isComing {
 			first = b.pastDay(random, dates)
 			salesDays = []int{first - 14, first - 7, first - 2}
+			if len(b.Company.Events) > checkedInEventsMax { // see planOffload
+				salesDays = []int{first - 4, first - 3, first - 2}
+			}
 		}
 		var starts []time.Time
 		for d := range dates {
@@ -226,13 +232,19 @@ func (b *builder) admit(ctx context.Context, e *Event, percent int) error {
 	return each(ctx, scans, func(ctx context.Context, scan task) error { return scan(ctx) })
 }
 
-// planOffload plans the offload of a show whose last date is on this day, unless that is too recent.
+// planOffload plans the offload of a show whose last date is on this day, unless that is too recent. An offload takes
+// time in proportion to what the shard has in memory. So a large company is made much faster if its events go early.
 func (b *builder) planOffload(s *show, day int) {
-	if day+offloadAfterDays >= 0 {
+	const daysOfYear = 365
+	stayDays := min(offloadAfterDays, max(1, finishedInMemory*daysOfYear/b.Size.Events))
+	if day+stayDays >= 0 {
 		return
 	}
+	if len(b.Company.Events) > checkedInEventsMax {
+		stayDays = 1
+	}
 	for _, e := range s.dates {
-		b.plan(b.officeHour(day+offloadAfterDays), s, func(ctx context.Context) error {
+		b.plan(b.officeHour(day+stayDays), s, func(ctx context.Context) error {
 			return admin.Of(b.Operator).OffloadEvent(ctx, e.EventRef)
 		})
 	}

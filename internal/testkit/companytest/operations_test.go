@@ -206,8 +206,8 @@ func (c *caller) samples(key *organizer.Client, row *organizer.Row, e *company.E
 	case row == organizer.ScanTicket.Row || row == organizer.UndoScan.Row:
 		o, _ := organizer.GetOrder.Call(ctx, owner(), organizer.OrderRef{Event: e.Name, Order: order.ID.String()})
 		samples["scanTicket.ticket"] = o.Code + "-1"
-		if list, _ := organizer.ListScans.Call(ctx, owner(), organizer.ScansRequest{EventRef: ref}); len(list.Scans) > 0 {
-			samples["scan"] = list.Scans[0].ID
+		if list, _ := organizer.ListScans.Call(ctx, owner(), organizer.ScansRequest{EventRef: ref}); len(list.Items) > 0 {
+			samples["scan"] = list.Items[0].ID
 		}
 	case row == organizer.UpdateEvent.Row:
 		exported, _ := organizer.ExportEvent.Call(ctx, owner(), ref)

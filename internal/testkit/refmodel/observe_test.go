@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // This file reads the whole visible state of a machine, and compares it with what view_test.go computes from the model.
@@ -121,7 +122,7 @@ func (d *driver) observeEvent(t *dice, m *fsm.Machine, stateView *fsm.StateView,
 	must(t, "revision", revision, e.revision)
 	must(t, "seats", states, e.states())
 	must(t, "picture", m.Picture(e.id), d.model.pictures[e.spec.Details.Picture.Hash])
-	codes := slices.Collect(stateView.Codes(e.id))
+	codes := slices.Collect(stateView.Codes(e.id, query.Range{}))
 	must(t, "codes", len(codes), len(e.codes))
 	for _, code := range codes {
 		must(t, "code", code, d.model.codeView(e, code.Code))
@@ -153,7 +154,12 @@ func (d *driver) observeHolds(t *dice, m *fsm.Machine, stateView *fsm.StateView,
 			must(t, "quote", quote, wantQuote)
 		}
 	}
-	scans := slices.Collect(stateView.Scans(e.id, false))
+	var scans []holdfast.Scan
+	for request, more := (query.ScansRequest{Limit: 3}), true; more; more = request.Before != 0 {
+		page := stateView.Scans(e.id, request, func() {})
+		scans = append(scans, page.Scans...)
+		request.Before = page.Next
+	}
 	must(t, "scans", len(scans), len(e.scans))
 	for i, s := range e.scans {
 		must(t, "scan", &scans[len(scans)-1-i], e.scanView(s.ID))

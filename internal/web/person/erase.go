@@ -11,11 +11,13 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // FindByMail returns the holds and orders of an event whose buyer gave this email address, and the transfers of
 // tickets to it (see holdfast.TransferID.Hold). Most orders are found by their MailHash, a hash of the address.
-// Open holds lack that hash, so their addresses are decrypted and compared.
+// Open holds and waitlist entries lack that hash, so their addresses are decrypted and compared.
 func (v *Vault) FindByMail(
 	ctx context.Context, c *client.Client, event holdfast.EventRef, mail string,
 ) (found []holdfast.HoldID, err error) {
@@ -26,46 +28,25 @@ func (v *Vault) FindByMail(
 	if want == (holdfast.MailHash{}) {
 		return nil, invalidField("mail", "not an email address")
 	}
-	hasContact := map[holdfast.HoldID]bool{} // orders with a MailHash, which need not be decrypted
-	for o, err := range c.Orders(ctx, event) {
+	seen := map[holdfast.HoldID]bool{}
+	for match, err := range conn.Items(ctx, c, event, query.PersonsOf, query.PersonsOfRequest{MailHash: want}) {
 		if err != nil {
 			return nil, err
 		}
-		if o.MailHash == want {
-			found = append(found, o.ID.Hold())
-		}
-		for _, t := range o.Transfers {
-			hasContact[t.ID.Hold()] = t.MailHash != (holdfast.MailHash{})
-			if t.MailHash == want {
-				found = append(found, t.ID.Hold())
-			}
-		}
-		if o.MailHash != (holdfast.MailHash{}) {
-			hasContact[o.ID.Hold()] = true
-		}
-	}
-	holds, complete, err := StoreOf(c).PersonHolds(ctx, event.ID)
-	if err != nil {
-		return nil, err
-	}
-	if !complete {
-		return nil, &holdfast.Error{
-			Kind:    holdfast.Overloaded,
-			Op:      "find by mail",
-			Message: "too many open holds to search",
-		}
-	}
-	for _, hold := range holds {
-		if hasContact[hold] {
+		if seen[match.Hold] {
 			continue
 		}
-		p, ok, err := v.Lookup(ctx, StoreOf(c), event, hold)
-		if err != nil {
-			return nil, err
+		seen[match.Hold] = true
+		if !match.Certain {
+			p, _, err := v.Lookup(ctx, StoreOf(c), event, match.Hold)
+			if err != nil {
+				return nil, err
+			}
+			if normalizeMail(p.Mail) != normalizeMail(mail) {
+				continue
+			}
 		}
-		if ok && normalizeMail(p.Mail) == normalizeMail(mail) {
-			found = append(found, hold)
-		}
+		found = append(found, match.Hold)
 	}
 	return found, nil
 }

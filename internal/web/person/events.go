@@ -45,6 +45,30 @@ func (v *Vault) EventsOf(ctx context.Context, c *client.Client, mail string, q q
 	return slices.Compact(events), nil
 }
 
+// EventsToErase returns the events in which FindByMail may find an address, sorted by id: those of EventsOf, and all that
+// are not offloaded, because open holds and waitlists are in no index. An empty organization stands for all.
+func (v *Vault) EventsToErase(ctx context.Context, c *client.Client, mail, organization string) (
+	events []holdfast.EventRef, _ error,
+) {
+	// In this order, an event that is offloaded between the two reads is in both.
+	inMemory, err := c.FindEvents(ctx, holdfast.EventFilter{Organization: organization, InMemory: true})
+	if err != nil {
+		return nil, err
+	}
+	indexed, err := v.EventsOf(ctx, c, mail, query.EventsRequest{Organization: organization})
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range inMemory {
+		events = append(events, e.EventRef)
+	}
+	for _, e := range indexed {
+		events = append(events, e.Ref())
+	}
+	slices.SortFunc(events, func(a, b holdfast.EventRef) int { return cmp.Compare(a.ID, b.ID) })
+	return slices.CompactFunc(events, func(a, b holdfast.EventRef) bool { return a.ID == b.ID }), nil
+}
+
 // sellers returns the organizations that have had orders.
 func sellers(ctx context.Context, c *client.Client, opts []conn.ReadOption) (all []string, _ error) {
 	parts, err := conn.AskShards(ctx, c, query.Sellers, query.None{}, opts...)

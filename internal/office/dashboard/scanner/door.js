@@ -203,7 +203,7 @@ export class Door extends EventTarget {
     if (!attendance?.ok) return;
     [this.attendance, this.#figuresAt] = [attendance.body, performance.now()];
     const conflicts = this.attendance.conflicts > 0 && await this.#call("GET", "/scans?conflicts=true&limit=20");
-    this.conflicts = conflicts?.body?.scans ?? [];
+    this.conflicts = conflicts?.body?.items ?? [];
   }
 
   async #loadList() {

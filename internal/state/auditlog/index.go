@@ -1,0 +1,84 @@
+package auditlog
+
+import (
+	"maps"
+	"slices"
+	"sort"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file finds a page of the records of one event or one organization, without looking at the others.
+
+// index has a list of records for each key, sorted by time and then by arrival. No list is empty.
+type index[K comparable] map[K][]*Record
+
+// firstFrom returns the position of a list's first record that is not older than ms.
+func firstFrom(list []*Record, ms int64) int {
+	return sort.Search(len(list), func(i int) bool { return list[i].WallMs >= ms })
+}
+
+func (x *index[K]) add(key K, r *Record) {
+	if *x == nil {
+		*x = index[K]{}
+	}
+	list := (*x)[key]
+	at := sort.Search(len(list), func(i int) bool { return list[i].WallMs > r.WallMs })
+	(*x)[key] = slices.Insert(list, at, r)
+}
+
+func (x index[K]) remove(key K, r *Record) {
+	list := x[key]
+	at := firstFrom(list, r.WallMs)
+	at += slices.Index(list[at:], r)
+	x[key] = slices.Delete(list, at, at+1)
+	if len(list) == 1 {
+		delete(x, key)
+	}
+}
+
+// page copies the records of a list from a time on. The limit 0 means all.
+func page(list []*Record, fromMs int64, limit uint32) []*Record {
+	list = list[firstFrom(list, fromMs):]
+	if limit != 0 && uint64(limit) < uint64(len(list)) {
+		list = list[:limit]
+	}
+	return slices.Clone(list)
+}
+
+func (l *Log) addToIndexes(r *Record) {
+	l.byEvent.add(command.EventOf(r.Command), r)
+	l.byOrganization.add(r.Organization, r)
+}
+
+func (l *Log) removeFromIndexes(r *Record) {
+	l.byEvent.remove(command.EventOf(r.Command), r)
+	l.byOrganization.remove(r.Organization, r)
+}
+
+// OfEvent returns an event's records from a Unix time in milliseconds on, oldest first, in a new slice. The limit 0 means
+// all. It does not work on a copy made by Freeze.
+func (l *Log) OfEvent(event holdfast.EventID, fromMs int64, limit uint32) []*Record {
+	return page(l.byEvent[event], fromMs, limit)
+}
+
+// OfOrganization is OfEvent for an organization. The empty name stands for all, and makes it look at the whole log.
+func (l *Log) OfOrganization(name string, fromMs int64, limit uint32) []*Record {
+	if name != "" {
+		return page(l.byOrganization[name], fromMs, limit)
+	}
+	all := l.Records()
+	sort.SliceStable(all, func(i, k int) bool { return all[i].WallMs < all[k].WallMs })
+	return page(all, fromMs, limit)
+}
+
+// IndexesAreRight reports whether OfEvent and OfOrganization find exactly the log's records.
+func (l *Log) IndexesAreRight() bool {
+	var want Log
+	for _, r := range l.Records() {
+		want.addToIndexes(r)
+	}
+	return maps.EqualFunc(l.byEvent, want.byEvent, slices.Equal) &&
+		maps.EqualFunc(l.byOrganization, want.byOrganization, slices.Equal)
+}
