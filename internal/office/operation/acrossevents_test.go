@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
+	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -71,10 +72,17 @@ func (s *shop) finish(name string) holdfast.EventRef {
 }
 
 // sellUndated is sellTo for an event that can be offloaded once its sale is closed: it has no date, and owes no mails.
-func (s *shop) sellUndated(event string, names ...string) (orders []organizer.Order) {
+func (s *shop) sellUndated(event string, names ...string) []organizer.Order {
+	return s.sellUndatedOf("acme", event, names...)
+}
+
+// sellUndatedOf is sellUndated while the shop's owner is of another organization.
+func (s *shop) sellUndatedOf(organization, event string, names ...string) (orders []organizer.Order) {
 	file := strings.NewReplacer("name: gala", "name: "+event, "starts: 2091-05-02 21:00\n", "").Replace(galaFile)
-	do(s, organizer.CreateEvent, organizer.EventFile{File: file})
-	do(s, organizer.OpenSale, organizer.EventAction{Event: event})
+	parsed, err := eventfile.Parse(event+".yaml", []byte(file))
+	s.must(err)
+	parsed.Spec.Organization = organization
+	s.cluster.LoadEvent(parsed.Spec) // organizers cannot publish an event without a date
 	for _, name := range names {
 		orders = append(orders, do(s, organizer.Sell, organizer.SellRequest{
 			EventAction: organizer.EventAction{Event: event}, By: "cash", Selection: organizer.Selection{Best: 1},
@@ -97,7 +105,7 @@ func TestReadsAcrossEventsTouchOnlyTheEventsOfTheirAnswer(t *testing.T) {
 	s.sellUndated("encore", "Meier")
 	acme := s.owner
 	s.owner = s.frontend("rival")
-	s.sellUndated("rave", "Meier")
+	s.sellUndatedOf("rival", "rave", "Meier")
 	s.owner = acme
 
 	for _, step := range []func(){

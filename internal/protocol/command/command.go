@@ -164,6 +164,9 @@ func EventOf(cmd []byte) holdfast.EventID {
 	return holdfast.EventID(binary.LittleEndian.Uint32(cmd[17:]))
 }
 
+// HasHeader reports whether an encoded command is long enough for KindOf and EventOf.
+func HasHeader(cmd []byte) bool { return len(cmd) >= headerBytes }
+
 // HasKey reports whether an encoded command has an idempotency key. cmd must not include the length prefix.
 func HasKey(cmd []byte) bool { return cmd[0]&keyFlag != 0 }
 

@@ -47,13 +47,21 @@ func page(list []*Record, fromMs int64, limit uint32) []*Record {
 	return slices.Clone(list)
 }
 
+// event returns the event of a record's command. A damaged snapshot may have a command that is too short to name one.
+func (r *Record) event() holdfast.EventID {
+	if !command.HasHeader(r.Command) {
+		return 0
+	}
+	return command.EventOf(r.Command)
+}
+
 func (l *Log) addToIndexes(r *Record) {
-	l.byEvent.add(command.EventOf(r.Command), r)
+	l.byEvent.add(r.event(), r)
 	l.byOrganization.add(r.Organization, r)
 }
 
 func (l *Log) removeFromIndexes(r *Record) {
-	l.byEvent.remove(command.EventOf(r.Command), r)
+	l.byEvent.remove(r.event(), r)
 	l.byOrganization.remove(r.Organization, r)
 }
 
