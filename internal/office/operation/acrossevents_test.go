@@ -91,7 +91,7 @@ func (s *shop) sellUndatedOf(organization, event string, names ...string) (order
 	for effect, err := range s.client.Effects(s.Context(), client.Named(event)) {
 		s.must(err)
 		s.must(s.client.ReportEffect(s.Context(), client.EffectReport{Effect: effect.ID, Event: client.Named(event),
-			Result: holdfast.EffectDone}))
+			Result: holdfast.EffectDone, Amount: holdfast.Money{Currency: "eur"}}))
 	}
 	return orders
 }
