@@ -53,7 +53,7 @@ func TestWorkThatGrowsWithTheEventAsksTheBudget(t *testing.T) {
 		stepOf(organizer.RepeatDate, organizer.Repetition{EventRef: gala}),
 		stepOf(organizer.PreviewHolderMail, organizer.HolderMail{EventAction: action}),
 		stepOf(organizer.PreviewCancellation, organizer.Cancellation{EventAction: action}),
-		stepOf(organizer.ListAllOrderChanges, organizer.ListRequest{}),
+		stepOf(organizer.ListAllOrderChanges, organizer.FeedRequest{}),
 		stepOf(organizer.ListEventAudit, organizer.EventListRequest{EventRef: gala}),
 		stepOf(organizer.GetAttendance, gala),
 	} {
