@@ -63,7 +63,7 @@ paths:
     get:
       operationId: getDefaults
       summary: "Read the seller, tax rates, fees and terms that new events get"
-      description: "It reads what the organization's new events get. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast defaults show."
+      description: "It reads what the organization's new events get. Roles: owner, box-office, support, auditor, viewer. Command: holdfast defaults show."
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Defaults"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -1011,10 +1011,10 @@ paths:
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: conflicts, in: query, required: false, description: "only second entries, and offline entries of invalid tickets", schema: {type: boolean}}
-        - {name: after, in: query, required: false, description: "Scans.Next of the page before", schema: {type: string}}
-        - {name: limit, in: query, required: false, description: "at most 10,000; 0 means 100", schema: {type: integer}}
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Scans"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/ScanList"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
     post:
@@ -1153,10 +1153,11 @@ paths:
     get:
       operationId: listAllOrderChanges
       summary: "List the orders of all events that have changed since a cursor"
-      description: "It is ListOrderChanges for all events of the organization, offloaded ones included. After an event has moved to another shard, its orders are listed once more. A page has orders of at most 25 events, so it can be shorter than the limit although there are more. Roles: owner, box-office, support, auditor. Command: holdfast order feed."
+      description: "It is ListOrderChanges for all events of the organization, offloaded ones included. A page has orders of at most 25 events, so it can be shorter than the limit, or empty, although there are more. Roles: owner, box-office, support, auditor. Command: holdfast order feed."
       parameters:
         - {name: cursor, in: query, required: false, schema: {type: string}}
         - {name: limit, in: query, required: false, schema: {type: integer}}
+        - {name: since, in: query, required: false, description: "without a cursor, begin at this time, such as 2027-03-01T00:00:00Z", schema: {type: string}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/OrderList"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -1165,7 +1166,7 @@ paths:
     post:
       operationId: findOrders
       summary: "Find a caller's orders in all events, by name, address, code or seat"
-      description: "It searches all events of the organization, the newest first, and forgives mistakes of spelling. A code or a whole address is looked up in an index. For any other text, one request reads about 50,000 orders or 200 events. If events are left, the response has a cursor for them, even without items. It uses POST to keep buyers' names out of URLs. Roles: owner, box-office, support, auditor. Command: holdfast order search."
+      description: "It searches all events of the organization, the newest first, and forgives mistakes of spelling. A code or a whole address is looked up in an index. For any other text, one request reads about 50,000 orders or 200 events. If events are left, the response has a cursor for them, even without items, as it has after a full page. It uses POST to keep buyers' names out of URLs. Roles: owner, box-office, support, auditor. Command: holdfast order search."
       parameters:
         - {name: cursor, in: query, required: false, schema: {type: string}}
         - {name: limit, in: query, required: false, schema: {type: integer}}
@@ -1197,6 +1198,9 @@ paths:
       operationId: listQuotas
       summary: "List quotas, how much of them is used, and payment accounts"
       description: "It reads the organization's quotas and payment accounts, which only an operator can change. Roles: owner, auditor. Command: holdfast organization list."
+      parameters:
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/OrganizationList"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -2048,7 +2052,7 @@ components:
     FoundOrders:
       properties:
         items: {items: {$ref: '#/components/schemas/FoundOrder'}, type: array}
-        truncated: {type: boolean, description: more orders of these events match than the limit allows}
+        truncated: {type: boolean, description: 'the limit has left out similar orders, which no later page has'}
         unfinished: {items: {type: string}, type: array, description: 'unfinished names the events that were not searched to their end, because time ran out or their shard is down.'}
         has_more: {type: boolean}
         next_cursor: {type: string, description: the cursor of the next request}
@@ -2428,9 +2432,11 @@ components:
     OrganizationList:
       properties:
         items: {items: {$ref: '#/components/schemas/Organization'}, type: array}
+        has_more: {type: boolean}
+        next_cursor: {type: string, description: the cursor of the next request}
       additionalProperties: false
       type: object
-      required: [items]
+      required: [items, has_more]
       description: OrganizationList has the caller's organization.
     Overview:
       properties:
@@ -2840,6 +2846,15 @@ components:
       type: object
       required: [verdict, passes, message, door]
       description: Scan is the answer to a scan.
+    ScanList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/Scan'}, type: array}
+        has_more: {type: boolean}
+        next_cursor: {type: string, description: the cursor of the next request}
+      additionalProperties: false
+      type: object
+      required: [items, has_more]
+      description: ScanList is a page of scans.
     ScanRequest:
       properties:
         id: {type: string, description: 'id is scan_ and 32 random hex digits. A scan that is sent again with the same id counts once. The idempotency key serves as the id, if that is empty. Without either, every request is a new scan.'}
@@ -2854,14 +2869,6 @@ components:
       type: object
       required: [door]
       description: ScanRequest reports a ticket that is shown at a door.
-    Scans:
-      properties:
-        scans: {items: {$ref: '#/components/schemas/Scan'}, type: array}
-        next: {type: string, description: empty on the last page}
-      additionalProperties: false
-      type: object
-      required: [scans]
-      description: Scans is one page of scans.
     Seat:
       properties:
         index: {type: integer}
