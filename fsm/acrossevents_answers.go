@@ -6,7 +6,6 @@ import (
 	"iter"
 	"math"
 	"slices"
-	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/orderindex"
@@ -32,7 +31,7 @@ func (s *state) organizationsFor(c *query.Call, named string) []string {
 func newPart[A any](s *state, shard holdfast.ShardID, organizations []string) (query.Part[A], error) {
 	for _, move := range s.moves {
 		if len(move.Data) > 0 && move.To != shard && slices.Contains(organizations, move.Organization) {
-			return query.Part[A]{}, &holdfast.Error{Kind: holdfast.Unavailable, RetryAfter: 100 * time.Millisecond,
+			return query.Part[A]{}, &holdfast.Error{Kind: holdfast.Unavailable,
 				Message: fmt.Sprintf("%s is moving to another shard; if that was interrupted, an operator must run "+
 					"the move again", move.Event)}
 		}

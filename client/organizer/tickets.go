@@ -25,7 +25,7 @@ type PrintRequest struct {
 // Tickets gives access to an event. Treat it like a password.
 type Tickets struct {
 	Order   string       `json:"order"`
-	URL     string       `json:"url"` // as in Order: it shows no codes
+	URL     string       `json:"url"` // as in Order, but it also shows the codes
 	Tickets []TicketCode `json:"tickets"`
 }
 

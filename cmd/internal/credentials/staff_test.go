@@ -110,7 +110,7 @@ func staffsOrderLink(s *site) credential {
 		secret:       token,
 		works:        func(secret string) bool { return s.newBrowser().get(p.link(secret).page("")).ok() },
 		never:        p.onlyShowing(token),
-		endings:      s.onlyNewSecret(),
+		endings:      map[string]func(){"a new address from staff": p.changeAddress, "a new secret": s.replaceSecret},
 		alsoOpenedBy: []string{"order link", `link of "Find my order"`},
 	}
 	c.never["a lasting link"] = func() bool { return p.leaksLink(token) }

@@ -29,6 +29,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/budget"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/rpc/identity"
@@ -44,7 +45,7 @@ type Config struct {
 	PublicURL string
 	Now       func() time.Time // nil means time.Now
 	// OrderPath is clustersecret.Secrets.StaffOrderPath. Operations cannot make a buyer's link.
-	OrderPath   func(order holdfast.OrderID, now time.Time) string
+	OrderPath   func(link clustersecret.StaffLink, now time.Time) string
 	Signer      func(context.Context) (*ticketcode.Signer, error)
 	Printer     *ticket.Printer // nil means one that reports nothing
 	Locale      *locale.Locale  // of buyers who chose none; nil means English

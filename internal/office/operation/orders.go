@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 )
 
 func init() {
@@ -73,10 +74,14 @@ func (c *Call) ShowOrder(o report.Order) organizer.Order {
 
 // pageOfOrder returns a short-lived address that only shows the buyer's page, or "" if the caller may not open it.
 func (c *Call) pageOfOrder(o *holdfast.Order) string {
+	return c.staffURL(clustersecret.StaffLink{Order: o.ID, TicketVersion: o.TicketVersion})
+}
+
+func (c *Call) staffURL(link clustersecret.StaffLink) string {
 	if c.OrderPath == nil || !c.May(organizer.OrderEditors) {
 		return ""
 	}
-	return c.PublicURL + c.OrderPath(o.ID, c.now())
+	return c.PublicURL + c.OrderPath(link, c.now())
 }
 
 func invalidOrder(field, format string, args ...any) error {

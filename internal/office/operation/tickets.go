@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/budget"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 )
 
 func init() {
@@ -53,7 +54,8 @@ func getTickets(c *Call, in *organizer.OrderRef) (organizer.Tickets, error) {
 	if err != nil {
 		return organizer.Tickets{}, err
 	}
-	out := organizer.Tickets{Order: o.ID.String(), URL: c.pageOfOrder(&o.Order), Tickets: []organizer.TicketCode{}}
+	page := clustersecret.StaffLink{Order: o.ID, TicketVersion: o.TicketVersion, WithCodes: len(set.Usable()) > 0}
+	out := organizer.Tickets{Order: o.ID.String(), URL: c.staffURL(page), Tickets: []organizer.TicketCode{}}
 	for _, t := range set.Usable() {
 		shown := orderjson.Ticket(&o.Order, t.Ticket.Ticket, &c.Event.Spec, c.Event.Layout)
 		out.Tickets = append(out.Tickets, organizer.TicketCode{Ticket: shown, Code: t.Code})

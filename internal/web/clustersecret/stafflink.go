@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
-// This file makes and checks the links with which staff look at an order's page. Such a link only shows: it gives no
-// ticket code, and changes nothing. Its purpose differs from that of a buyer's token, so VerifyOrderToken refuses it.
+// This file makes and checks the links with which staff look at an order's page. Such a link only shows, and
+// changes nothing. Its purpose differs from that of a buyer's token, so VerifyOrderToken refuses it.
 
 // StaffLinkLife is how long a link of StaffOrderPath works.
 const StaffLinkLife = 15 * time.Minute
@@ -20,26 +20,41 @@ var ErrStaffLinkExpired = apierror.New(http.StatusGone, "link_expired",
 	"this link for staff worked for 15 minutes; open the order in the dashboard again").
 	WithSubcode("staff_link_expired")
 
+// StaffLink says what a link of StaffOrderPath shows.
+type StaffLink struct {
+	Order         holdfast.OrderID
+	TicketVersion uint16 // of the order; the link ends when that changes
+	WithCodes     bool   // only for tickets that were just given out, which the order's history records
+}
+
+const staffTokenBytes = 8 + 2 + 1
+
 // StaffOrderPath returns the path, with its token, at which staff see an order's page from now on for StaffLinkLife.
-// The token's layout is: expiry uint64 | MAC.
-func (s *Secrets) StaffOrderPath(id holdfast.OrderID, now time.Time) string {
-	until := binary.LittleEndian.AppendUint64(nil, uint64(now.Add(StaffLinkLife).Unix()))
-	token := s.Keys(forOrderLinks, id.Event()).Append(until, []byte(staffPurpose(id)), until)
-	return OrderPagePath(id, b64.EncodeToString(token))
+// The token's layout is: expiry uint64 | ticket version uint16 | with codes uint8 | MAC.
+func (s *Secrets) StaffOrderPath(link StaffLink, now time.Time) string {
+	head := binary.LittleEndian.AppendUint64(nil, uint64(now.Add(StaffLinkLife).Unix()))
+	head = binary.LittleEndian.AppendUint16(head, link.TicketVersion)
+	withCodes := byte(0)
+	if link.WithCodes {
+		withCodes = 1
+	}
+	head = append(head, withCodes)
+	token := s.Keys(forOrderLinks, link.Order.Event()).Append(head, []byte(staffPurpose(link.Order)), head)
+	return OrderPagePath(link.Order, b64.EncodeToString(token))
 }
 
 // VerifyStaffToken checks the token of such a link. It returns ErrLinkMissing if the token is forged or of another
-// kind, and ErrStaffLinkExpired if it is too old.
-func (s *Secrets) VerifyStaffToken(token string, id holdfast.OrderID, now time.Time) error {
+// kind, and ErrStaffLinkExpired if it is too old. The caller compares the ticket version with the order's.
+func (s *Secrets) VerifyStaffToken(token string, id holdfast.OrderID, now time.Time) (StaffLink, error) {
 	raw, _ := b64.DecodeString(token) // what is not base64 has no valid MAC
-	until, ok := s.Keys(forOrderLinks, id.Event()).Cut(raw, staffPurpose(id))
+	head, ok := s.Keys(forOrderLinks, id.Event()).Cut(raw, staffPurpose(id))
 	switch {
-	case !ok || len(until) != 8:
-		return ErrLinkMissing
-	case now.Unix() >= int64(binary.LittleEndian.Uint64(until)):
-		return ErrStaffLinkExpired
+	case !ok || len(head) != staffTokenBytes:
+		return StaffLink{}, ErrLinkMissing
+	case now.Unix() >= int64(binary.LittleEndian.Uint64(head)):
+		return StaffLink{}, ErrStaffLinkExpired
 	}
-	return nil
+	return StaffLink{Order: id, TicketVersion: binary.LittleEndian.Uint16(head[8:]), WithCodes: head[10] == 1}, nil
 }
 
 func staffPurpose(id holdfast.OrderID) string { return "staff order link " + id.String() + "\x00" }

@@ -19,7 +19,7 @@ func (s *Service) orStaffLink(show func(*server.Request, ticketLink) error, othe
 			return other(r)
 		}
 		link := ticketLink{token: r.FormValue("t"), ofStaff: true}
-		err = s.cfg.Secret.VerifyStaffToken(link.token, id, s.cfg.Now())
+		allowed, err := s.cfg.Secret.VerifyStaffToken(link.token, id, s.cfg.Now())
 		if errors.Is(err, clustersecret.ErrLinkMissing) {
 			return other(r)
 		} else if err != nil {
@@ -31,6 +31,10 @@ func (s *Service) orStaffLink(show func(*server.Request, ticketLink) error, othe
 		if link.order, err = s.cfg.Client.GetOrder(r.Context(), r.Event.Ref, id); err != nil {
 			return err
 		}
+		if link.order.TicketVersion != allowed.TicketVersion {
+			return clustersecret.ErrLinkRevoked
+		}
+		link.hidesCodes = !allowed.WithCodes
 		return show(r, link)
 	}
 }

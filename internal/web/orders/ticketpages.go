@@ -50,13 +50,15 @@ func (s *Service) ticketList(p *server.PageRequest, link ticketLink) (page.Ticke
 		}
 		if t.Code == "" {
 			shown.InvalidReason = capitalize(p.Locale.Text(t.Reason))
-		} else if !link.ofStaff {
+		} else if !link.hidesCodes {
 			var svg bytes.Buffer
 			if err := ticket.WriteSVG(&svg, t.Code, t.Name); err != nil {
 				return list, err
 			}
 			shown.Code = t.Code
 			shown.QR = svg.Bytes()
+		}
+		if t.Code != "" && !link.ofStaff {
 			list.PDF = link.path("/tickets.pdf")
 			shown.ApplePass, shown.GooglePass = link.passLinks("", t, wallets)
 		}

@@ -377,7 +377,7 @@ const (
 // OrderView is an order with its tickets: /o/ORDER.
 type OrderView struct {
 	Frame
-	ForStaff bool   // the page has no codes and no forms
+	ForStaff bool   // the page has no forms
 	Verify   string // if it is set, the visitor must go to this page before returning the order
 	TicketList
 	Order holdfast.OrderID
