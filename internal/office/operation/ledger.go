@@ -84,7 +84,7 @@ func getDailySales(c *Call, in *organizer.DailySalesRequest) (out organizer.Dail
 	if days < 1 || days > query.DaysMax {
 		return out, apierror.Invalid("days", "it is 1 to %d", query.DaysMax)
 	}
-	first := c.Now().UTC().AddDate(0, 0, 1-days)
+	first := c.now().UTC().AddDate(0, 0, 1-days)
 	if in.From != "" {
 		if first, err = time.Parse(time.DateOnly, in.From); err != nil {
 			return out, apierror.Invalid("from", "give a date such as 2027-03-08")
