@@ -74,6 +74,11 @@ func testReads(t *testing.T, w *wire) {
 
 // keepOneOrder leaves a filter one of the orders that exclude each other.
 func keepOneOrder(f *holdfast.EventFilter) {
+	if f.ByDate && f.Drafts { // a list either begins or ends at a time
+		f.FromMs = 0
+	} else {
+		f.EndedByMs = 0
+	}
 	switch {
 	case f.ByDate:
 		f.OffloadedFromMs = 0

@@ -88,12 +88,17 @@ func (s *shop) sellUndatedOf(organization, event string, names ...string) (order
 			EventAction: organizer.EventAction{Event: event}, By: "cash", Selection: organizer.Selection{Best: 1},
 			Name: name, Mail: strings.ToLower(name) + "@example.org"}))
 	}
+	s.sendMails(event)
+	return orders
+}
+
+// sendMails reports the mails that an event owes as sent, so that it can be offloaded.
+func (s *shop) sendMails(event string) {
 	for effect, err := range s.client.Effects(s.Context(), client.Named(event)) {
 		s.must(err)
 		s.must(s.client.ReportEffect(s.Context(), client.EffectReport{Effect: effect.ID, Event: client.Named(event),
 			Result: holdfast.EffectDone, Amount: holdfast.Money{Currency: "eur"}}))
 	}
-	return orders
 }
 
 func TestReadsAcrossEventsTouchOnlyTheEventsOfTheirAnswer(t *testing.T) {
@@ -223,6 +228,7 @@ func TestTheOrganizationsFeedMissesNothing(t *testing.T) {
 
 	// A new reader gets each order once, wherever its event is and was when it changed.
 	refund(second[1])
+	s.sendMails("second")
 	feeds("D:refunded")
 	for _, step := range []func(){
 		func() {},
