@@ -74,8 +74,8 @@ func (s *shell) otherShardThan(event string) string {
 func TestDatesShareCodesAndLimitsWithinOneOrganization(t *testing.T) {
 	s := newShell(t)
 	s.applies(showFile, exitOK, "")
-	s.applies(strings.NewReplacer("north", "south", "first", "south-1", "second", "south-2").Replace(showFile),
-		exitOK, "")
+	ofSouth := strings.NewReplacer("north", "south", "hamlet", "macbeth", "first", "south-1", "second", "south-2")
+	s.applies(ofSouth.Replace(showFile), exitOK, "")
 	for _, date := range []string{"first", "south-1"} {
 		s.must("code", "import", date, "-f", tempFile(t, "MEMBER-1\nMEMBER-2\n"), "--uses", "2")
 	}

@@ -316,8 +316,8 @@ func webhookSecret(s *site) credential {
 		received <- message{r.Header, body}
 	}))
 	s.Cleanup(receiver.Close)
-	create := func() organizer.Webhook {
-		hook := do(s, maker.caller(), organizer.CreateWebhook, organizer.WebhookSettings{URL: receiver.URL})
+	create := func(path string) organizer.Webhook {
+		hook := do(s, maker.caller(), organizer.CreateWebhook, organizer.WebhookSettings{URL: receiver.URL + path})
 		paid := organization.Delivery{Message: "msg_1", Event: event.ID, Order: order, Topic: holdfast.NotificationPaid}
 		must(s, conn.Of(s.client).SubmitToDirectory(s.Context(),
 			&command.RecordDelivery{Organization: maker.Organization, Webhook: hook.ID, Delivery: paid}))
@@ -333,11 +333,11 @@ func webhookSecret(s *site) credential {
 		_, err = webhook.Verify(secret, m.header, m.body, time.Now())
 		return err == nil
 	}
-	hook := create()
+	hook := create("/first")
 	return credential{
 		secret: hook.Secret,
 		works:  func(secret string) bool { return signs(hook, secret) },
-		never:  map[string]func() bool{"another webhook": func() bool { return signs(create(), hook.Secret) }},
+		never:  map[string]func() bool{"another webhook": func() bool { return signs(create("/second"), hook.Secret) }},
 		endings: map[string]func(){
 			"deleting the webhook": func() { do(s, operator, organizer.DeleteWebhook, organizer.WebhookRef{Webhook: hook.ID}) },
 			"its maker's removal":  maker.remove,
