@@ -273,6 +273,8 @@ func (tr *trial) request(row *query.Row, t *tenant) any {
 	switch q := request.(type) {
 	case *command.Refund:
 		q.Reason = holdfast.RefundOrganizer
+	case *holdfast.EventFilter:
+		q.After = 0 // a cursor, which would skip the tenant's only event
 	case *query.WishChoicesRequest:
 		q.Count = 1
 	case *query.PeriodRequest:
