@@ -228,7 +228,12 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 		!strings.Contains(errs, "postponed") {
 		t.Errorf("the file with the old date: exit %d, %s", code, errs)
 	}
-	buyer.awaitText(order, "Return my tickets")
+	buyer.awaitText(order, "Confirm your email address") // this is not the browser in which the ticket was bought
+	buyer.awaitText(strings.Replace(order, "?", "/verify?", 1), "Send me a code")
+	buyer.submit("/verify", url.Values{"mail": {"zorblax0@example.org"}}, "We have sent a code")
+	text, _ = awaitMail(t, s.mails, "zorblax0@example.org", "Your confirmation code")
+	confirmation := regexp.MustCompile(`[A-Z2-7]{5}-[A-Z2-7]{5}`).FindString(text)
+	buyer.submit("/verify", url.Values{"code": {confirmation}}, "Return my tickets")
 	buyer.submit("/return", url.Values{}, "Your order was refunded")
 
 	_, offer := awaitMail(t, s.mails, "zorblax1@example.org", "available for you")
