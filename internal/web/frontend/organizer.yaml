@@ -3066,7 +3066,7 @@ components:
     Tickets:
       properties:
         order: {type: string}
-        url: {type: string, description: 'as in order: it shows no codes'}
+        url: {type: string, description: 'as in order, but it also shows the codes'}
         tickets: {items: {$ref: '#/components/schemas/TicketCode'}, type: array}
       additionalProperties: false
       type: object

@@ -159,9 +159,11 @@ func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 	b.get(s, below(bobs, "/receipts.pdf")).want(404)
 	b.api(s, "POST", apiOf(w.link, "/tickets/2/return"), nil).wantError(409, "passed_on")
 	token := bobs[strings.Index(bobs, "?"):]
+	friend := newBrowser(t)
+	friend.get(s, bobs).want(200)
 	for path, status := range map[string]int{"/o/" + w.order.String() + token: 404, "/o/" + w.order.String() + "-1" + token: 401,
 		below(bobs, "/tickets/1"): 404, below(bobs, "/pay"): 404, apiOf(bobs, ""): 404} {
-		newBrowser(t).get(s, path).want(status)
+		friend.get(s, path).want(status)
 	}
 
 	// Bob finds the ticket again, is on the guest list, and passes it on.
