@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 
@@ -73,6 +74,8 @@ func (l *eventLife) read(f *frame.Reader) {
 		f.Fail("invalid life of an event: %v", err)
 	} else if l.SaleAtEnd > holdfast.SaleClosed || !l.withinLimits() || slices.ContainsFunc(l.Refusals, tooLong) {
 		f.Fail("the life of an event exceeds a limit")
+	} else if !bytes.Equal(codec.Append(nil, l), packed) {
+		f.Fail("the life of an event is not encoded as a shard writes it")
 	}
 }
 

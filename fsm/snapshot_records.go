@@ -384,7 +384,9 @@ func (s *state) validatePayments() error {
 		}
 	}
 	for _, r := range s.manualRefunds {
-		if !s.payments.Has(r.Payment) && !s.orders.Has(r.Order) || r.AmountMinor <= 0 {
+		ofPayment := s.payments.Has(r.Payment) && r.Order == 0
+		ofOrder := s.orders.Has(r.Order) && r.Payment == 0
+		if !ofPayment && !ofOrder || r.AmountMinor <= 0 {
 			return fmt.Errorf("invalid manual refund: %+v", r)
 		}
 	}

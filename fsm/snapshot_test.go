@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
+	"github.com/holdfast-db/holdfast/internal/protocol/codec"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 	"github.com/holdfast-db/holdfast/internal/state/invariant"
@@ -420,26 +421,59 @@ func FuzzRestorePaymentsWithValidChecksums(f *testing.F) {
 func fuzzSums(f *testing.F, whole []byte) {
 	f.Add(uint32(len(whole)/2), []byte{7})
 	f.Add(uint32(100), []byte{255, 255, 255, 255})
-	f.Fuzz(func(t *testing.T, at uint32, xor []byte) {
-		b := bytes.Clone(whole)
-		head := len(snapshotMagic) + 4
-		for i, x := range xor {
-			b[head+(int(at)+i)%(len(b)-head)] ^= x
-		}
-		// Undo any changes to the frames' length fields. FuzzRestore already covers corrupt lengths.
-		at32 := head
-		var frames [][]byte
-		for i, f := range framesOf(whole) {
-			if i > 0 {
-				copy(b[at32+1:at32+frame.HeadBytes], whole[at32+1:])
-				frames = append(frames, b[at32:at32+len(f)])
-				at32 += len(f)
-			} else {
-				frames = append(frames, b[:head])
+	f.Fuzz(func(t *testing.T, at uint32, xor []byte) { tryToRestore(t, corrupt(whole, int(at), xor)) })
+}
+
+// Flips each bit of the two fuzz targets' snapshots in turn. The fuzzer reaches a given field only by luck.
+func TestRestoreSurvivesEveryFlippedBit(t *testing.T) {
+	soak.Only(t)
+	sale, _ := aRandomSale(t, 4, 40)
+	for _, m := range []*Machine{sale.m, runRandomPayments(t, 4, 60).m} {
+		whole := snapshot(t, m)
+		for at := range whole {
+			for bit := range 8 {
+				tryToRestore(t, corrupt(whole, at, []byte{1 << bit}))
 			}
 		}
-		tryToRestore(t, withSums(frames))
-	})
+	}
+}
+
+func TestRestoreRefusesAManualRefundOfBothAPaymentAndAnOrder(t *testing.T) {
+	m := runRandomPayments(t, 4, 60).m
+	index := slices.IndexFunc(m.state.manualRefunds, func(r manualRefund) bool { return r.Payment != 0 })
+	m.state.manualRefunds[index].Order = 1 << 20
+	if _, err := Restore(Config{Shard: 3}, bytes.NewReader(snapshot(t, m))); err == nil {
+		t.Error("the snapshot was restored")
+	}
+}
+
+func TestRestoreRefusesALifeThatWouldBeWrittenDifferently(t *testing.T) {
+	sale, _ := aRandomSale(t, 4, 40)
+	whole := snapshot(t, sale.m)
+	life := codec.Append(nil, &sale.m.state.events[0].life)
+	firstReceipt := bytes.Index(whole, life) + bytes.Index(life, []byte{1, 1}) + 1 // of the letterhead; a 0 is left out
+	b := corrupt(whole, firstReceipt-len(snapshotMagic)-4, []byte{1})
+	if _, err := Restore(Config{Shard: 3}, bytes.NewReader(b)); err == nil || !strings.Contains(err.Error(), "encoded") {
+		t.Errorf("got %v, want an error about the encoding", err)
+	}
+}
+
+// corrupt returns a snapshot with some bytes flipped, and with checksums that match them.
+func corrupt(whole []byte, at int, xor []byte) []byte {
+	b := bytes.Clone(whole)
+	head := len(snapshotMagic) + 4
+	for i, x := range xor {
+		b[head+(at+i)%(len(b)-head)] ^= x
+	}
+	// Undo any changes to the frames' length fields. FuzzRestore already covers corrupt lengths.
+	frames := [][]byte{b[:head]}
+	start := head
+	for _, f := range framesOf(whole)[1:] {
+		copy(b[start+1:start+frame.HeadBytes], whole[start+1:])
+		frames = append(frames, b[start:start+len(f)])
+		start += len(f)
+	}
+	return withSums(frames)
 }
 
 func tryToRestore(t *testing.T, b []byte) {
