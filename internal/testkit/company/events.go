@@ -88,7 +88,8 @@ func (b *builder) planTenEvents() {
 	b.announce(s, -30, b.standardFile(s, OrdersDefault))
 	b.planSales(s, b.Cancelled, b.regularOrders(s, Paid, Cash, InvoiceOpen), -24, -17, -12)
 	b.plan(b.officeHour(-8), s, call(b.as(theatre, holdfast.RoleOwner), organizer.CancelEvent,
-		organizer.Cancellation{EventAction: organizer.EventAction{Event: s.name}, Confirm: true}))
+		organizer.Cancellation{EventAction: organizer.EventAction{Event: s.name}, Confirm: true,
+			Text: "The pier needs repairs after the storm. We are very sorry."}))
 
 	s = b.newShow(theatre, "Storm Warning", evening(6), evening(7))
 	b.Show = [2]*Event(s.dates)

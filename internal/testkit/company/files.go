@@ -20,8 +20,8 @@ import (
 // local writes a time with its offset from UTC, so that it is also valid in the hour in which the clocks change.
 func local(t time.Time) string { return t.Format(time.RFC3339) }
 
-// describe returns the part of a show's file that says what, where and when it is, and how buyers pay. A show that is
-// still to come gets a picture.
+// describe returns the part of a show's file that says what, where and when it is, and how buyers pay. Seller, tax
+// and fees are the organization's defaults. A show that is still to come gets a picture.
 func (b *builder) describe(s *show, checkout ...string) string {
 	o := s.organization
 	var text strings.Builder
@@ -31,17 +31,14 @@ description: %q
 performers: [%q]
 venue: {name: %q, address: %q, time_zone: %s}
 contact: {name: %[8]q, mail: %[9]s}
-seller: {name: "%[8]s GmbH", address: %[6]q, tax_id: DE123456789}
 currency: eur
 transfers: {enabled: true}
 checkout:
   mode: test
   account: %[10]s
   invoices: true
-  fees: {name: Booking fee, per_seat: "1.00"}
-  tax: {percent: %[11]d, fees: 19, included: true}
 `, s.name, s.title, pick(s.random, descriptions), randomPerson(s.random).Name, pick(s.random, o.venues), o.address,
-		timeZone, o.Title, o.mail("tickets"), b.Account, o.taxPercent)
+		timeZone, o.Title, o.mail("tickets"), b.Account)
 	for _, line := range checkout {
 		fmt.Fprintf(&text, "  %s\n", line)
 	}
@@ -137,6 +134,8 @@ questions:
 	b.plan(b.officeHour(-50), s,
 		call(owner, organizer.BlockSeats, organizer.SeatsRequest{EventAction: event, Seats: []string{"Gallery/B/20"}}))
 	b.planSales(s, b.Everything, b.regularOrders(s, append(settledFates, openFates...)...), days...)
+	b.plan(b.officeHour(-4), s, call(owner, organizer.MailHolders, organizer.HolderMail{EventAction: event, Confirm: true,
+		Subject: "Come by ferry", Text: "The car park is being rebuilt. Your ticket is also valid on the harbour ferry."}))
 	b.plan(b.officeHour(-10), s, call(owner, organizer.PostponeEvent,
 		organizer.Postponement{EventAction: event, Starts: b.day(37, 19, 30).Format("2006-01-02 15:04"), Confirm: true}))
 }

@@ -101,8 +101,12 @@ func (b *builder) found(ctx context.Context, o *Organization) error {
 			return err
 		}
 	}
+	owner := b.as(o, holdfast.RoleOwner)
+	if err := call(owner, organizer.UpdateDefaults, o.defaults())(ctx); err != nil {
+		return err
+	}
 	street, _, _ := strings.Cut(o.address, ",")
-	return call(b.as(o, holdfast.RoleOwner), organizer.UpdateProfile, organizer.ProfileUpdate{
+	return call(owner, organizer.UpdateProfile, organizer.ProfileUpdate{
 		Name:      &o.Title,
 		Colour:    &o.colour,
 		Mail:      new(o.mail("tickets")),
@@ -111,4 +115,25 @@ func (b *builder) found(ctx context.Context, o *Organization) error {
 		Signature: new("See you soon, your " + o.Title),
 		Footer:    new(o.Title + ", " + street),
 	})(ctx)
+}
+
+// defaults returns what the organization's events start with. Only Promoter has terms, so that a test can buy from the
+// others without answering a question.
+func (o *Organization) defaults() organizer.DefaultsUpdate {
+	d := organizer.DefaultsUpdate{
+		SellerName:     new(o.Title + " GmbH"),
+		SellerAddress:  &o.address,
+		SellerTaxID:    new("DE123456789"),
+		TaxPercent:     new(fmt.Sprint(o.taxPercent)),
+		TaxPercentFees: new("19"),
+		TaxIncluded:    new(true),
+		Currency:       new("eur"),
+		FeeName:        new("Booking fee"),
+		FeePerSeat:     new("1.00"),
+	}
+	if o.Name == Promoter {
+		d.Terms = new("I accept the terms of " + o.Title)
+		d.TermsURL = new("https://" + o.Name + ".example/terms")
+	}
+	return d
 }

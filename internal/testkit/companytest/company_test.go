@@ -2,10 +2,12 @@ package companytest
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testkit/company"
@@ -35,6 +37,9 @@ func TestCompanyHasAYearBehindIt(t *testing.T) {
 		}
 	}
 
+	checkEveryState(t, s, owner)
+	checkEveryFeature(t, s)
+
 	totalsOf := func(month time.Time) int {
 		ledger, err := organizer.GetLedger.Call(t.Context(), owner, organizer.LedgerRequest{Period: month.Format("2006-01")})
 		s.must(err)
@@ -52,6 +57,34 @@ func TestCompanyHasAYearBehindIt(t *testing.T) {
 	for i, line := range story(New(t, size)) {
 		if line != first[i] {
 			t.Fatalf("the same seed gave %s, and then %s", first[i], line)
+		}
+	}
+}
+
+func checkEveryState(t *testing.T, s *Site, owner organizer.Caller) {
+	// An order is capturing only until a worker gets to it.
+	missing := slices.DeleteFunc(slices.Clone(organizer.OrderStates), func(state string) bool { return state == "capturing" })
+	for _, e := range []*company.Event{s.Everything, s.Cancelled, s.Show[0], s.Tonight} {
+		for _, sold := range e.Orders {
+			o, err := organizer.GetOrder.Call(t.Context(), owner, organizer.OrderRef{Event: e.Name, Order: sold.ID.String()})
+			s.must(err)
+			missing = slices.DeleteFunc(missing, func(status string) bool { return status == o.Status })
+		}
+	}
+	if len(missing) > 0 {
+		t.Errorf("no order has the status %v", missing)
+	}
+}
+
+// checkEveryFeature fails when event files get a new block that Everything does not use.
+func checkEveryFeature(t *testing.T, s *Site) {
+	e, err := s.Operator.Event(t.Context(), s.Everything.EventRef)
+	s.must(err)
+	// Company.Show has the first two. The others are other ways to write what it has.
+	elsewhere := []string{"Show", "Dates", "DescriptionFile", "Plan", "SkipDefaults"}
+	for field, value := range reflect.Indirect(reflect.ValueOf(eventfile.Describe(&e.Spec))).Fields() {
+		if field.IsExported() && value.IsZero() && !slices.Contains(elsewhere, field.Name) {
+			t.Errorf("%s does not use %s", e.Name, field.Name)
 		}
 	}
 }

@@ -24,9 +24,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
-// Each role calls every operation of the table, and the owner for events in every state. No answer may be a server error. A role that
-// the row lists is never refused for its role, and any other always is. A new row needs no edit here; a line in samples
-// makes its call get further.
+// Each role calls every operation of the table, and the owner for events in every state. No answer may be a server error.
+// A role that the row lists is never refused for its role, and any other always is. For the owner of another organization
+// the events do not exist. A new row needs no edit here; a line in samples makes its call get further.
 func TestEveryRoleCallsEveryOperation(t *testing.T) {
 	t.Parallel()
 	s := New(t, Small)
@@ -42,6 +42,7 @@ func TestEveryRoleCallsEveryOperation(t *testing.T) {
 	slices.SortStableFunc(rows, func(a, b *organizer.Row) int { return cmp.Compare(harm(a), harm(b)) })
 	var neverDone []string
 	for _, row := range rows {
+		c.tryAsRival(row)
 		done := false
 		for _, role := range slices.Backward(company.Roles) {
 			for i, e := range events {
@@ -88,6 +89,9 @@ type caller struct {
 	keys  map[holdfast.UserRole]*organizer.Client
 	calls map[holdfast.UserRole]int
 	made  int // requests so far
+
+	rival      *organizer.Client // an owner of another organization
+	rivalCalls int
 }
 
 // key returns an API key, and a new one before that would reach its rate limit.
@@ -113,6 +117,42 @@ func (c *caller) try(row *organizer.Row, role holdfast.UserRole, e *company.Even
 		c.Errorf("%s as %s: %d %v, want a refusal of the role", row.Name, role, status, err)
 	}
 	return err == nil
+}
+
+// tryAsRival calls an operation as the owner of another organization, with the names of the theatre's objects.
+func (c *caller) tryAsRival(row *organizer.Row) {
+	const callsMax = 50
+	if c.rivalCalls%callsMax == 0 {
+		c.rival = c.APIKey(company.Promoter, fmt.Sprint("rival-", c.rivalCalls), holdfast.RoleOwner)
+	}
+	c.rivalCalls++
+	s := c.site
+	if strings.Contains(row.Route, "{event}") {
+		for _, e := range []*company.Event{s.Everything, s.Offloaded} {
+			if status, err := c.call(c.rival, row, e); status != http.StatusNotFound {
+				c.Errorf("%s of %s as another organization: %d %v, want 404", row.Name, e.Name, status, err)
+			}
+		}
+		return
+	}
+	if !strings.HasPrefix(row.Route, "GET") && row != organizer.FindOrders.Row {
+		return
+	}
+	var answer bytes.Buffer
+	out := reflect.New(row.Response).Interface()
+	if c.rival.Do(c.Context(), row, c.request(c.rival, row, s.Everything), out) != nil {
+		return
+	}
+	if file, ok := out.(*organizer.File); ok {
+		s.must(file.Write(&answer))
+	} else {
+		s.must(json.NewEncoder(&answer).Encode(out))
+	}
+	for _, secret := range []string{company.Theatre, "Harbour Theatre", s.Everything.Name, s.Offloaded.Name, s.Regulars[0].Mail} {
+		if strings.Contains(answer.String(), secret) {
+			c.Errorf("%s shows %q to another organization", row.Name, secret)
+		}
+	}
 }
 
 func (c *caller) call(key *organizer.Client, row *organizer.Row, e *company.Event) (status int, _ error) {
@@ -184,7 +224,8 @@ func (c *caller) samples(key *organizer.Client, row *organizer.Row, e *company.E
 		"refund.amount_minor": 1_00, "previewRefund.all": true, "retryEffects.all": true, "changeBuyer.name": "Anna",
 		"reseat.tickets": []string{"1"}, "reseat.to": []string{"Gallery/A/7"}, "moveTickets.tickets": []string{"1"},
 		"moveTickets.seats": []string{"Gallery/A/6"}, "postponeEvent.confirm": true, "changeVenue.confirm": true,
-		"cancelEvent.confirm": true,
+		"cancelEvent.confirm": true, "mailHolders.confirm": true, "repeatDate.weeks": 1,
+		"copyShow.starts": []string{"2041-05-02 19:30"},
 	}
 	if row == organizer.GetReport.Row && key == c.keys[holdfast.RoleViewer] {
 		samples["report"] = "sales" // each report is for some roles

@@ -102,7 +102,7 @@ func (p *page) addButtons(document, form *html.Node) {
 			if n.Data == "textarea" && n.FirstChild != nil {
 				value = n.FirstChild.Data
 			}
-			if value == "" && has(n, "required") {
+			if value == "" && (has(n, "required") || slices.Contains(checkedByServer, name)) {
 				value = cmp.Or(typedByKind[kind], typedByName[name], "Anna")
 			}
 			fields.Add(name, value)
@@ -134,7 +134,9 @@ func (p *page) addButtons(document, form *html.Node) {
 var (
 	typedByKind = map[string]string{"email": "anna@example.org", "number": "1", "url": "https://example.invalid/",
 		"date": "2041-05-02", "time": "19:30", "datetime-local": "2041-05-02T19:30"}
-	typedByName = map[string]string{"seats": "Gallery/A/9", "to": "Gallery/A/8", "name": "anna"}
+	typedByName = map[string]string{"seats": "Gallery/A/9", "to": "Gallery/A/8", "name": "anna", "weeks": "1"}
+	// checkedByServer are fields that a form needs, although the browser would send it without them.
+	checkedByServer = []string{"subject", "text", "weeks", "starts"}
 )
 
 func belongsTo(n, form *html.Node) bool {

@@ -32,6 +32,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/role"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/testkit/commandtest"
+	"github.com/holdfast-db/holdfast/internal/testkit/company"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/officehttp"
@@ -346,7 +347,7 @@ func (tr *trial) tryRead(row *query.Row, own *tenant) {
 	want, wantKind := outcome(tr.imaginary("nobody"))
 	ofOwn, ownKind := outcome(own)
 	all, _ := tr.maxAtRival.read(row, own.event, reflect.New(row.Request).Interface()) // without a filter
-	tr.lacks("the read "+row.Name, all, append(tr.victim.secrets(), "acme")...)
+	tr.lacks("the read "+row.Name, all, append(tr.victim.secrets(), "acme", company.Theatre, tr.company.Offloaded.Name)...)
 	named := tr.aimAt(own, row.Name, row.Roles, reflect.New(row.Request).Interface())
 	switch {
 	case ownKind == holdfast.Invalid:

@@ -16,41 +16,37 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/protocol/codec"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
+	"github.com/holdfast-db/holdfast/internal/testkit/companytest"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/rpc/api"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
-// world is a cluster with certificates and one shard, so that all events share their tables.
+// world is a small company on a cluster with certificates and one shard, so that all events share their tables. Tests add
+// the tenants whose every object they must know.
 type world struct {
 	*testing.T
-	authority *authority.Authority
-	cluster   *testcluster.Cluster
-	client    *client.Client // an operator's
-	operator  caller
-	frontend  *identity.Identity
-	vault     *person.Vault
-	events    int
+	company  *companytest.Site
+	cluster  *testcluster.Cluster
+	client   *client.Client // an operator's
+	operator caller
+	frontend *identity.Identity
+	vault    *person.Vault
+	events   int
 }
 
 func newWorld(t *testing.T) *world {
-	w := &world{T: t}
-	var err error
-	w.authority, err = authority.Create(t.TempDir(), "tickets.example.org")
-	w.must(err)
-	w.cluster = testcluster.New(t, testcluster.Config{Identity: w.identity(identity.Member), Loopback: true})
-	w.client = w.cluster.Client(client.WithCredentials(w.identity(identity.Operator).ClientCredentials()))
+	site := companytest.New(t, companytest.Small)
+	w := &world{T: t, company: site, cluster: site.Cluster, client: site.Operator, vault: site.Vault}
 	w.operator = w.program(identity.Operator)
-	w.frontend = w.identity(identity.Settlement)
-	w.vault = person.NewVault(person.RandomMasterKeys(), person.StoreOf(w.client))
+	w.frontend = site.Identity(identity.Settlement)
 	return w
 }
 
@@ -61,16 +57,6 @@ func (w *world) must(err error) {
 	}
 }
 
-func (w *world) identity(role identity.Role) *identity.Identity {
-	dir := w.TempDir()
-	_, err := w.authority.Issue(role, "n1", dir, time.Hour)
-	w.must(err)
-	i, err := identity.Load(dir, nil)
-	w.must(err)
-	w.Cleanup(func() { i.Close() })
-	return i
-}
-
 // caller talks to the node without the client, which would refuse or correct many of the test's requests.
 type caller struct {
 	name string
@@ -79,7 +65,7 @@ type caller struct {
 }
 
 func (w *world) program(role identity.Role) caller {
-	c, err := grpc.NewClient(w.cluster.Leader(), grpc.WithTransportCredentials(w.identity(role).ClientCredentials()))
+	c, err := grpc.NewClient(w.cluster.Leader(), grpc.WithTransportCredentials(w.company.Identity(role).ClientCredentials()))
 	w.must(err)
 	w.Cleanup(func() { c.Close() })
 	return caller{string(role), w.Context(), c}

@@ -1,0 +1,73 @@
+package browser
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testkit/company"
+	"github.com/holdfast-db/holdfast/internal/testkit/companytest"
+)
+
+// These tests start from a company with a year behind it, so that their pages are full.
+
+func serveCompany(t *testing.T, size company.Size) (*companytest.Site, *companytest.Frontend) {
+	skipIfExternal(t)
+	s := companytest.New(t, size)
+	return s, s.Serve()
+}
+
+// An owner goes from the first page to a mail to tonight's guests, repeats that date, finds last winter's show and copies
+// it, and looks at the defaults.
+func TestAnOrganizersWeek(t *testing.T) {
+	s, site := serveCompany(t, companytest.Small)
+	o := &organizerTab{tab: visit(t, site.URL, desktop)}
+	o.open(strings.TrimPrefix(site.SignInLink(s.Organizations[0].Staff(holdfast.RoleOwner)), site.URL))
+	o.untilText("the week's sales", ".sales", "€")
+	o.untilText("tonight", ".tonight", "The Glass Harbour")
+	o.look("week")
+
+	o.press(`.tonight a[href$="/write"]`, "Write to the holders")
+	o.fill("subject", "Tonight we start at 20:00", "text", "The ferry is late, and so are we.\nThe bar is open.")
+	o.press("#write button", "Not sent yet")
+	o.look("week-mail")
+	o.press("#send button", "on its way")
+
+	o.open("/dashboard/events/" + s.Tonight.Name + "/edit/copy")
+	o.look("week-copy")
+	o.fill("weeks", "3")
+	o.press("#repeat button", "Dates added: 3")
+	o.press(`header a[href="/dashboard/events"]`, "4 dates")
+	o.look("week-events")
+
+	o.fill("search", "winter tale")
+	o.press("[role=search] button", "No coming event was found")
+	o.press(`.note a[href*="list=past"]`, "Finished")
+	o.press(".dates a.title", "Tickets sold")
+	o.open("/dashboard/events/" + s.Offloaded.Name + "/edit/copy")
+	o.fill("starts", time.Now().AddDate(0, 2, 0).Format("2006-01-02T19:00"))
+	o.press("#copy button", "This is the copy")
+
+	o.open("/dashboard/organization/defaults")
+	o.fill("terms", "I accept the terms", "terms_url", "https://example.org/terms")
+	o.press(".save button", "Saved")
+	o.look("week-defaults")
+}
+
+// A visitor narrows the programme down by organization, by month and by a search.
+func TestProgrammeOfACompany(t *testing.T) {
+	_, site := serveCompany(t, company.Size{Events: 20, Coming: 10, Orders: 1})
+	for _, screen := range []screen{desktop, phone} {
+		o := &organizerTab{tab: visit(t, site.URL, screen)}
+		o.open("/")
+		o.check("programme")
+		o.press(`a[href="/organizers/`+company.Theatre+`"]`, "Storm Warning")
+		o.check("programme-organizer")
+		o.press(`a[href*="month="]`, "The Glass Harbour")
+		o.check("programme-month")
+		o.open("/?q=lighthouse")
+		o.until("only one show is found", shows("The Lighthouse Keeper")+" && !"+shows("Storm Warning"))
+		o.wellBehaved()
+	}
+}
