@@ -25,6 +25,9 @@ const (
 	regularsEvents = 7
 )
 
+// anyOrder decodes the order of any build, whatever its fields are.
+type anyOrder struct{}
+
 func (s *yearSite) openFilled(ctx context.Context, f *yearFlags, events int, build string) (err error) {
 	cfg := localcluster.Config{Dir: s.dir, Nodes: 1}
 	if build == otherBuild {
@@ -76,9 +79,9 @@ func (s *yearSite) sellEvent(ctx context.Context, c organizer.Caller, number, or
 		if i == 0 && number <= regularsEvents {
 			buyer = visitor.Buyer{Name: s.regulars[0].Name, Mail: s.regulars[0].Mail}
 		}
-		_, err := organizer.Sell.Call(ctx, c, organizer.SellRequest{EventAction: organizer.EventAction{Event: name},
-			Selection: organizer.Selection{General: 2}, By: "cash", Name: buyer.Name, Mail: buyer.Mail})
-		if err != nil {
+		sale := organizer.SellRequest{EventAction: organizer.EventAction{Event: name},
+			Selection: organizer.Selection{General: 2}, By: "cash", Name: buyer.Name, Mail: buyer.Mail}
+		if err := c.Do(ctx, organizer.Sell.Row, &sale, new(anyOrder)); err != nil {
 			return err
 		}
 	}

@@ -86,7 +86,11 @@ func (s *yearSite) searchName(ctx context.Context) (int, error) {
 // search reads all pages of a search through the organization's events.
 func (s *yearSite) search(ctx context.Context, text string) (orders int, _ error) {
 	for request := (organizer.FindRequest{Query: text}); ; {
-		found, err := organizer.FindOrders.Call(ctx, s.staff(), request)
+		var found struct {
+			Items []anyOrder `json:"items"`
+			organizer.Paging
+		}
+		err := s.staff().Do(ctx, organizer.FindOrders.Row, &request, &found)
 		orders += len(found.Items)
 		if err != nil || !found.HasMore {
 			return orders, err
