@@ -4,6 +4,7 @@ package auditlog
 
 import (
 	"cmp"
+	"encoding/binary"
 	"slices"
 	"strings"
 
@@ -41,7 +42,14 @@ type Log struct {
 
 	byEvent        index[holdfast.EventID]
 	byOrganization index[string]
+	// byIntent sums the bytes of the records by the first bits of their intents. So it is an upper bound for any repeats,
+	// which saves nearly every Add a look through its group.
+	byIntent *[intentBuckets]int
 }
+
+const intentBuckets = 4096
+
+func bucketOf(intent [16]byte) uint16 { return binary.LittleEndian.Uint16(intent[:]) % intentBuckets }
 
 type share struct {
 	organization string
@@ -140,6 +148,10 @@ func (l *Log) append(r *Record) (at, in int) {
 	}
 	g := &s.groups[in]
 	g.records = append(g.records, ordered{r, l.added, intent})
+	if l.byIntent == nil {
+		l.byIntent = new([intentBuckets]int)
+	}
+	l.byIntent[bucketOf(intent)] += r.bytes()
 	g.bytes += r.bytes()
 	s.bytes += r.bytes()
 	l.bytes += r.bytes()
@@ -158,6 +170,9 @@ func (l *Log) dropRepeats(s *share, in int) {
 	for {
 		records := s.groups[in].records
 		intent := records[len(records)-1].intent
+		if l.byIntent[bucketOf(intent)] <= repeatBytesMax {
+			return
+		}
 		var same []int
 		size := 0
 		for i := range records {
@@ -192,6 +207,7 @@ func (l *Log) drop(s *share, in, index int) {
 	g := &s.groups[in]
 	size := g.records[index].bytes()
 	l.removeFromIndexes(g.records[index].Record)
+	l.byIntent[bucketOf(g.records[index].intent)] -= size
 	if index == 0 {
 		g.records = g.records[1:]
 	} else {

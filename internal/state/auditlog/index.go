@@ -24,17 +24,29 @@ func (x *index[K]) add(key K, r *Record) {
 		*x = index[K]{}
 	}
 	list := (*x)[key]
-	at := sort.Search(len(list), func(i int) bool { return list[i].WallMs > r.WallMs })
+	at := len(list)
+	if at > 0 && list[at-1].WallMs > r.WallMs {
+		at = firstFrom(list, r.WallMs+1)
+	}
 	(*x)[key] = slices.Insert(list, at, r)
 }
 
 func (x index[K]) remove(key K, r *Record) {
 	list := x[key]
-	at := firstFrom(list, r.WallMs)
-	at += slices.Index(list[at:], r)
-	x[key] = slices.Delete(list, at, at+1)
-	if len(list) == 1 {
+	at := 0
+	if list[0] != r {
+		at = firstFrom(list, r.WallMs)
+		at += slices.Index(list[at:], r)
+	}
+	switch {
+	case len(list) == 1:
 		delete(x, key)
+	case at < len(list)/2: // a full log drops an old record for each new one, so move only those before it
+		copy(list[1:], list[:at])
+		list[0] = nil
+		x[key] = list[1:]
+	default:
+		x[key] = slices.Delete(list, at, at+1)
 	}
 }
 
