@@ -3,6 +3,7 @@ package dashboard
 // This file has the page that repeats a date and copies a show.
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"strconv"
@@ -57,8 +58,9 @@ func (req *request) repeatDate() (err error) {
 	case len(added.Items) == 0:
 		return req.redirectWithSuccess("/dates", "The show has all these dates.")
 	}
-	return req.redirectWithSuccess("/edit/publish",
-		fmt.Sprintf("Dates added: %d. They are drafts until you publish them.", len(added.Items)))
+	// This date may be over, so the checks and the link to share are those of a new one.
+	return req.redirectTo(Path+"/events/"+url.PathEscape(added.Items[0].Name)+"/edit/publish",
+		notice{Text: fmt.Sprintf("Dates added: %d. They are drafts until you publish them.", len(added.Items))})
 }
 
 func (req *request) copyShow() error {
@@ -70,7 +72,7 @@ func (req *request) copyShow() error {
 		Starts:   []string{req.PostFormValue("starts")},
 	}
 	if in.Name == "" {
-		title := eventform.ShortName(in.Title)
+		title := cmp.Or(eventform.ShortName(in.Title), req.Event.Spec.ShowName())
 		day, _, _ := strings.Cut(req.PostFormValue("starts"), "T")
 		in.Name = eventform.ShortName(title[:min(len(title), titleBytesMax)] + " " + day)
 	}

@@ -85,7 +85,7 @@ func (d *Dashboard) eventsPage(req *request) (err error) {
 	page := eventsPage{
 		Organization: cmp.Or(req.FormValue("organization"), req.User.Organization),
 		List:         cmp.Or(req.FormValue("list"), listComing),
-		Search:       strings.TrimSpace(req.FormValue("search")),
+		Search:       strings.TrimSpace(strings.ToValidUTF8(req.FormValue("search"), "")),
 	}
 	for _, user := range req.users {
 		page.Organizations = append(page.Organizations, user.Organization)

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -166,6 +167,9 @@ func (req *request) redirectWithSuccess(path, text string) error {
 
 // redirectWithError handles a failed form submission. It redirects to path, relative to Base, where err is shown once.
 func (req *request) redirectWithError(path string, err error) error {
+	if mistakes := eventfile.Errors(err); len(mistakes) > 0 {
+		err = apierror.Invalid(mistakes[0].Field, "%s; nothing was changed", mistakes[0].Message)
+	}
 	return req.redirect(path, notice{Text: sentence(req.explain(err)), Failed: true})
 }
 

@@ -10,6 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 // startsAt gives an event a start in Berlin.
@@ -111,6 +113,7 @@ func TestListsOfEventsReadOnlyWhatTheyShow(t *testing.T) {
 	}
 	get("/dashboard/events?list=drafts", 1).want(200, "Rehearsal").lacks("Play")
 	get("/dashboard/events?search=37+PLAY", 1).want(200, "New Play 37")
+	get("/dashboard/events?search=37+play%ff", 1).want(200, "New Play 37")
 	none := get("/dashboard/events?search=old-0", 0).want(200, "No coming event was found")
 	get(none.find(`href="([^"]+)">Search the past`), 0).want(200, "Old Play 0")
 	owner.get("/dashboard/events?organization=rival").want(404)
@@ -150,6 +153,26 @@ func TestAnOwnerRepeatsADateAndCopiesAShow(t *testing.T) {
 	copied := owner.post(page, "title", "Summer Gala", "starts", "2041-07-01T20:00").want(200, "This is the copy", "Draft")
 	if !strings.Contains(copied.Request.URL.Path, "/summer-gala-2041-07-01/") {
 		t.Errorf("the copy is at %s", copied.Request.URL.Path)
+	}
+	owner.post(page, "title", "Чайка", "starts", "2041-08-01T20:00").want(200, "/gala-2041-08-01/")
+}
+
+func TestACancelledEventThatIsRepeatedLeadsToItsNewDates(t *testing.T) {
+	s := newSite(t, startsAt("2041-03-22 19:30"))
+	owner := s.as(holdfast.RoleOwner)
+	owner.post(gala+"/date/cancel", "cancel-text", strings.Repeat("演", 1400)).want(200, "shorten it by")
+	s.must(conn.Of(s.client).Send(t.Context(), s.event, &command.CancelEvent{Confirm: true}))
+	s.stranger().get("/e/gala").want(200, "cancelled")
+
+	const next = "/e/gala-2041-03-29"
+	added := owner.post(gala+"/edit/copy", "weeks", "1").want(200, next)
+	owner.post(added.Request.URL.Path, "open", "yes").want(200, "Share this link", next)
+	// A frontend learns of a new event within seconds.
+	for end := time.Now().Add(time.Minute); !strings.Contains(s.stranger().get("/e/gala").text, next); {
+		if time.Now().After(end) {
+			t.Fatal("the cancelled date does not offer the new one")
+		}
+		time.Sleep(50 * time.Millisecond)
 	}
 }
 

@@ -27,6 +27,12 @@ func TestAnOrganizersWeek(t *testing.T) {
 	o.untilText("the week's sales", ".sales", "€")
 	o.untilText("tonight", ".tonight", "The Glass Harbour")
 	o.look("week")
+	o.screen = phone
+	o.screen.mobile = false
+	o.emulate()
+	o.until("a title has room on a phone", `document.querySelector(".dates .what").offsetWidth > 100`)
+	o.screen = desktop
+	o.emulate()
 
 	o.press(`.tonight a[href$="/write"]`, "Write to the holders")
 	o.fill("subject", "Tonight we start at 20:00", "text", "The ferry is late, and so are we.\nThe bar is open.")

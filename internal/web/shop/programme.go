@@ -211,7 +211,8 @@ func (s *Service) listedShow(p *server.PageRequest, dates []*holdfast.EventSumma
 // otherDates returns the coming events that are performances of the same show as this event.
 func (s *Service) otherDates(p *server.PageRequest) []page.ListedEvent {
 	spec := &p.View.Event.Spec
-	if spec.Details.Show == "" && len(p.View.Event.Dates) == 0 {
+	// An event that is over or cancelled cannot be changed to name its show, but it can be repeated.
+	if spec.Details.Show == "" && len(p.View.Event.Dates) == 0 && !p.View.Event.IsPast() {
 		return nil
 	}
 	index, err := s.programmes(p.Context())
