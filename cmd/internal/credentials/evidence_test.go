@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
+	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
@@ -75,6 +76,63 @@ func TestStaffGetNoLastingLinkAndNoCodeWithoutARecord(t *testing.T) {
 	audit := s.addUser("acme", holdfast.RoleAuditor).signIn().get("/dashboard/api/events/gala/audit").body
 	if author, _, _ := strings.Cut(want[1], " "); !strings.Contains(audit, "give_out_tickets") || !strings.Contains(audit, author) {
 		t.Errorf("the audit log lacks it: %s", audit)
+	}
+}
+
+func TestAStaffLinkShowsOnlyTheCodesThatWereGivenOut(t *testing.T) {
+	s := newSite(t)
+	p := s.buy()
+	p.accept(p.offer(p.browser, p.link(p.token), 2, s.newAddress()))
+	support := s.addUser("acme", holdfast.RoleSupport).caller()
+	order := organizer.OrderRef{Event: "gala", Order: p.id.String()}
+	given := do(s, support, organizer.GetTickets, order)
+	page := p.link(s.tokenOf(given.URL)).page("")
+	if !strings.Contains(s.newBrowser().get(page).body, given.Tickets[0].Code) {
+		t.Error("the link lacks a code that was given out")
+	}
+
+	do(s, support, organizer.RecallTicket, organizer.RecallRequest{OrderAction: p.action(), Ticket: 2})
+	recalled := do(s, support, organizer.GetTickets, order).Tickets[1]
+	if answer := s.newBrowser().get(page); !answer.ok() || strings.Contains(answer.body, recalled.Code) {
+		t.Error("the link has ended, or shows the code of the recalled ticket")
+	}
+}
+
+func TestAFirstAddressFromStaffGivesTheTicketsOut(t *testing.T) {
+	s := newSite(t)
+	gala := organizer.EventAction{Event: "gala"}
+	sold := do(s, s.operator(""), organizer.Sell,
+		organizer.SellRequest{EventAction: gala, Selection: organizer.Selection{General: 1}, By: "cash"})
+	support := s.addUser("acme", holdfast.RoleSupport)
+	order := organizer.OrderRef{Event: "gala", Order: sold.Order}
+	change := organizer.BuyerChange{OrderAction: organizer.OrderAction{Event: "gala", Order: sold.Order}, Mail: support.Mail}
+	do(s, support.caller(), organizer.ChangeBuyer, change)
+	var authors []string
+	for _, entry := range do(s, s.operator(""), organizer.GetOrderHistory, order).Items {
+		if entry.Kind == "given_out" {
+			authors = append(authors, entry.Author)
+		}
+	}
+	if !slices.Contains(authors, "acme/"+support.Mail) {
+		t.Errorf("the history says that tickets were given to %q", authors)
+	}
+}
+
+func TestWhoIsNoPersonCanOnlyBeAReadOnlyLink(t *testing.T) {
+	s := newSite(t)
+	link := staff.ReadOnlyLink{Name: "promoter", Event: s.buy().id.Event()}.NewAddress()
+	for _, c := range []struct {
+		organization string
+		organizer.UserRequest
+	}{
+		{"acme", organizer.UserRequest{Mail: "nobody@example.invalid", Role: holdfast.RoleOwner}},
+		{"acme", organizer.UserRequest{Mail: link, Role: holdfast.RoleOwner}},
+		{"rival", organizer.UserRequest{Mail: link, Role: holdfast.RoleViewer}},
+	} {
+		owner := s.addUser(c.organization, holdfast.RoleOwner).caller()
+		if _, err := organizer.PutUser.Call(t.Context(), owner, c.UserRequest); err == nil {
+			t.Errorf("%+v was accepted", c)
+		}
 	}
 }
 

@@ -2,7 +2,9 @@ package ticket
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -114,6 +116,17 @@ func answers(questions []eventspec.Question, holder Holder, seat holdfast.SeatIn
 // Usable returns the tickets that have a code.
 func (s Set) Usable() []Printable {
 	return slices.DeleteFunc(slices.Clone(s.Tickets), func(t Printable) bool { return t.Code == "" })
+}
+
+// Fingerprint identifies the codes of the usable tickets, and does not reveal them. It is the same in every language.
+func (s Set) Fingerprint() [16]byte {
+	var codes []string
+	for _, t := range s.Usable() {
+		codes = append(codes, t.Code)
+	}
+	slices.Sort(codes)
+	sum := sha256.Sum256([]byte(strings.Join(codes, "\n")))
+	return [16]byte(sum[:])
 }
 
 // OneOf returns a text such as "1 of 3", or "" for a single ticket.

@@ -42,6 +42,12 @@ func changeBuyer(c *Call, in *organizer.BuyerChange) error {
 		buyer.TicketVersionMin = o.TicketVersion + 1
 		buyer.PreviousMail = o.Person.Mail
 	}
+	// Without an earlier address the tickets keep their codes, and the mail takes them to whom staff have chosen.
+	if !hadAddress && buyer.Mail != "" {
+		if err := c.send(&command.GiveOutTickets{Order: o.ID}); err != nil {
+			return err
+		}
+	}
 	firstAddress := o.MailHash == holdfast.MailHash{}
 	if o.TicketVersion >= buyer.TicketVersionMin && !firstAddress {
 		mailHash = holdfast.MailHash{}

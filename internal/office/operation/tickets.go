@@ -54,7 +54,7 @@ func getTickets(c *Call, in *organizer.OrderRef) (organizer.Tickets, error) {
 	if err != nil {
 		return organizer.Tickets{}, err
 	}
-	page := clustersecret.StaffLink{Order: o.ID, TicketVersion: o.TicketVersion, WithCodes: len(set.Usable()) > 0}
+	page := clustersecret.StaffLink{Order: o.ID, TicketVersion: o.TicketVersion, GivenOut: set.Fingerprint()}
 	out := organizer.Tickets{Order: o.ID.String(), URL: c.staffURL(page), Tickets: []organizer.TicketCode{}}
 	for _, t := range set.Usable() {
 		shown := orderjson.Ticket(&o.Order, t.Ticket.Ticket, &c.Event.Spec, c.Event.Layout)

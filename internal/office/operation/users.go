@@ -57,6 +57,9 @@ func putUser(c *Call, in *organizer.UserRequest) (out organizer.UserChange, _ er
 	if u.Role == holdfast.NoRole {
 		return out, apierror.Invalid("role", "it is missing; nothing was changed")
 	}
+	if err := c.checkLink(u); err != nil {
+		return out, err
+	}
 	if err := c.keepAnOwner(u); err != nil {
 		return out, err
 	}
@@ -94,6 +97,22 @@ func (c *Call) keepAnOwner(changed holdfast.User) error {
 	if len(owners) == 1 && owners[0].Mail == changed.Mail {
 		return apierror.Invalid("mail", "this is the last owner; nothing was changed: make someone else an owner first")
 	}
+	return err
+}
+
+// checkLink refuses a user who is no person, unless it is a read-only link to an event of the organization.
+func (c *Call) checkLink(u holdfast.User) error {
+	if organization.IsPerson(u.Mail) {
+		return nil
+	}
+	link := staff.ParseReadOnlyLink(u.Mail)
+	switch {
+	case link.Event == 0:
+		return apierror.Invalid("mail", "nobody gets mail at this address; nothing was changed")
+	case u.Role != holdfast.RoleViewer:
+		return apierror.Invalid("role", "a read-only link can only be a viewer; nothing was changed")
+	}
+	_, err := c.eventNamed(link.Event.String())
 	return err
 }
 

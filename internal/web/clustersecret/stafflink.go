@@ -24,21 +24,19 @@ var ErrStaffLinkExpired = apierror.New(http.StatusGone, "link_expired",
 type StaffLink struct {
 	Order         holdfast.OrderID
 	TicketVersion uint16 // of the order; the link ends when that changes
-	WithCodes     bool   // only for tickets that were just given out, which the order's history records
+	// GivenOut is zero, or the ticket.Set.Fingerprint of the tickets that were just given out, which the order's history
+	// records. The link shows codes only while the order has exactly those.
+	GivenOut [16]byte
 }
 
-const staffTokenBytes = 8 + 2 + 1
+const staffTokenBytes = 8 + 2 + 16
 
 // StaffOrderPath returns the path, with its token, at which staff see an order's page from now on for StaffLinkLife.
-// The token's layout is: expiry uint64 | ticket version uint16 | with codes uint8 | MAC.
+// The token's layout is: expiry uint64 | ticket version uint16 | given out [16]byte | MAC.
 func (s *Secrets) StaffOrderPath(link StaffLink, now time.Time) string {
 	head := binary.LittleEndian.AppendUint64(nil, uint64(now.Add(StaffLinkLife).Unix()))
 	head = binary.LittleEndian.AppendUint16(head, link.TicketVersion)
-	withCodes := byte(0)
-	if link.WithCodes {
-		withCodes = 1
-	}
-	head = append(head, withCodes)
+	head = append(head, link.GivenOut[:]...)
 	token := s.Keys(forOrderLinks, link.Order.Event()).Append(head, []byte(staffPurpose(link.Order)), head)
 	return OrderPagePath(link.Order, b64.EncodeToString(token))
 }
@@ -54,7 +52,7 @@ func (s *Secrets) VerifyStaffToken(token string, id holdfast.OrderID, now time.T
 	case now.Unix() >= int64(binary.LittleEndian.Uint64(head)):
 		return StaffLink{}, ErrStaffLinkExpired
 	}
-	return StaffLink{Order: id, TicketVersion: binary.LittleEndian.Uint16(head[8:]), WithCodes: head[10] == 1}, nil
+	return StaffLink{Order: id, TicketVersion: binary.LittleEndian.Uint16(head[8:]), GivenOut: [16]byte(head[10:])}, nil
 }
 
 func staffPurpose(id holdfast.OrderID) string { return "staff order link " + id.String() + "\x00" }

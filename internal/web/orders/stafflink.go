@@ -34,7 +34,7 @@ func (s *Service) orStaffLink(show func(*server.Request, ticketLink) error, othe
 		if link.order.TicketVersion != allowed.TicketVersion {
 			return clustersecret.ErrLinkRevoked
 		}
-		link.hidesCodes = !allowed.WithCodes
+		link.givenOut = allowed.GivenOut
 		return show(r, link)
 	}
 }

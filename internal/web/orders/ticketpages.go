@@ -39,6 +39,7 @@ func (s *Service) ticketList(p *server.PageRequest, link ticketLink) (page.Ticke
 	if err != nil {
 		return list, err
 	}
+	showsCodes := !link.ofStaff || link.givenOut == set.Fingerprint()
 	unusable := slices.DeleteFunc(slices.Clone(set.Tickets), func(t ticket.Printable) bool { return t.Code != "" })
 	for _, t := range append(set.Usable(), unusable...) {
 		shown := page.Ticket{Seat: present.Seat(p, t.Ticket.Ticket), Name: t.Name, OneOf: t.OneOf(p.Locale),
@@ -50,7 +51,7 @@ func (s *Service) ticketList(p *server.PageRequest, link ticketLink) (page.Ticke
 		}
 		if t.Code == "" {
 			shown.InvalidReason = capitalize(p.Locale.Text(t.Reason))
-		} else if !link.hidesCodes {
+		} else if showsCodes {
 			var svg bytes.Buffer
 			if err := ticket.WriteSVG(&svg, t.Code, t.Name); err != nil {
 				return list, err

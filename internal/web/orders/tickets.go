@@ -33,9 +33,9 @@ type ticketLink struct {
 	only  holdfast.TicketNumber // see ticket.Holder
 	token string                // for further links
 	// permanent is true if the request itself had the token, and it does not expire.
-	permanent  bool
-	ofStaff    bool // the link only shows: see orStaffLink
-	hidesCodes bool
+	permanent bool
+	ofStaff   bool     // the link only shows: see orStaffLink
+	givenOut  [16]byte // see clustersecret.StaffLink
 }
 
 // buyersLink returns the link of a request that WithOrder has accepted.
