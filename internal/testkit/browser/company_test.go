@@ -52,7 +52,7 @@ func TestAnOrganizersWeek(t *testing.T) {
 	o.press(`.note a[href*="list=past"]`, "Finished")
 	o.press(".dates a.title", "Tickets sold")
 	o.open("/dashboard/events/" + s.Offloaded.Name + "/edit/copy")
-	o.fill("starts", time.Now().AddDate(0, 2, 0).Format("2006-01-02T19:00"))
+	o.fill("starts", time.Now().AddDate(0, 2, 0).Format(time.DateOnly)+"T19:00")
 	o.press("#copy button", "This is the copy")
 
 	o.open("/dashboard/organization/defaults")
