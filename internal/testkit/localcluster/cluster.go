@@ -216,9 +216,14 @@ func (c *Cluster) identityFlags(role identity.Role, name string) ([]string, erro
 	if c.authority == nil {
 		return nil, nil
 	}
-	dir := c.IdentityDir(role, name)
-	_, err := c.authority.Issue(role, name, dir, certificateLife)
-	return []string{"--identity", dir}, err
+	return []string{"--identity", c.IdentityDir(role, name)}, c.Issue(role, name)
+}
+
+// Issue puts a new certificate into IdentityDir. A machine needs one to come back after its removal. The cluster must
+// have TLS.
+func (c *Cluster) Issue(role identity.Role, name string) error {
+	_, err := c.authority.Issue(role, name, c.IdentityDir(role, name), certificateLife)
+	return err
 }
 
 // Endpoints returns the addresses at which clients reach the members.

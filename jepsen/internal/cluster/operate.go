@@ -68,9 +68,17 @@ func (c *Cluster) changeMembers(args ...string) error {
 	return err
 }
 
+// startAsNew starts a machine with a new certificate, because an earlier removal has ended the one that it had.
+func (c *Cluster) startAsNew(i int) error {
+	if err := c.local.Issue(identity.Member, localcluster.NodeName(i)); err != nil {
+		return err
+	}
+	return c.Start(i)
+}
+
 // AddSpare makes the spare machine a member.
 func (c *Cluster) AddSpare() error {
-	return errors.Join(c.Start(c.spare()), c.changeMembers("add", localcluster.NodeName(c.spare())))
+	return errors.Join(c.startAsNew(c.spare()), c.changeMembers("add", localcluster.NodeName(c.spare())))
 }
 
 // RemoveSpare removes the spare machine from the cluster and deletes its data.
@@ -82,12 +90,13 @@ func (c *Cluster) RemoveSpare() error {
 
 // ReplaceMemberWithSpare replaces a dead member with the spare machine.
 func (c *Cluster) ReplaceMemberWithSpare(i int) error {
-	return errors.Join(c.Start(c.spare()), c.changeMembers("replace", localcluster.NodeName(i), localcluster.NodeName(c.spare())))
+	return errors.Join(c.startAsNew(c.spare()),
+		c.changeMembers("replace", localcluster.NodeName(i), localcluster.NodeName(c.spare())))
 }
 
 // ReplaceSpareWithMember replaces the spare machine with member i, which starts with an empty disk.
 func (c *Cluster) ReplaceSpareWithMember(i int) error {
-	err := errors.Join(c.Wipe(i), c.Start(i), c.changeMembers("replace", c.spareID(), localcluster.NodeName(i)))
+	err := errors.Join(c.Wipe(i), c.startAsNew(i), c.changeMembers("replace", c.spareID(), localcluster.NodeName(i)))
 	c.Kill(c.spare())
 	return errors.Join(err, c.Wipe(c.spare()))
 }
@@ -150,7 +159,7 @@ func (c *Cluster) Restore() (*client.Client, error) {
 	if _, err := c.runCLI([]string{identityEnv + c.local.IdentityDir(identity.Member, spare.Name)}, command); err != nil {
 		return nil, err
 	}
-	if err := c.Start(i); err != nil {
+	if err := c.startAsNew(i); err != nil {
 		return nil, err
 	}
 	return client.New([]string{c.Address(i)}, client.WithCredentials(c.Credentials()), client.WithTimeout(cliTimeout))
