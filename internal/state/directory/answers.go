@@ -26,7 +26,7 @@ var answers = query.Table(
 
 	query.Answer(query.CheckName, func(m *Machine, c *query.Call, q query.NameRequest) (query.NameConflict, error) {
 		show := eventspec.ShowKey{Organization: cmp.Or(c.User.Organization, q.Organization), Name: q.Show}
-		return m.nameConflict(q.Name, show), nil
+		return m.newNameConflict(q.Name, show), nil
 	}),
 
 	query.Answer(query.TicketSalt, func(m *Machine, _ *query.Call, _ query.None) ([32]byte, error) {

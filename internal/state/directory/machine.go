@@ -224,7 +224,7 @@ func (m *Machine) assign(spec eventspec.Spec) command.Result {
 		}
 		return r
 	}
-	if conflict := m.nameConflict(spec.Name, spec.ShowKey()); conflict.Field != "" {
+	if conflict := m.newNameConflict(spec.Name, spec.ShowKey()); conflict.Field != "" {
 		return command.Result{Outcome: holdfast.NameTaken, Field: conflict.Field, Reason: conflict.Reason}
 	}
 	a := newAssignment(holdfast.EventID(len(m.assignments)+1), m.leastLoadedShard(), &spec, len(encoded))

@@ -3,6 +3,7 @@ package directory
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -29,6 +30,24 @@ func (m *Machine) ownerOf(name string) (show eventspec.ShowKey, reserved bool) {
 		return m.assignments[dates[0]-1].showKey(), true
 	}
 	return eventspec.ShowKey{}, false
+}
+
+// dateSuffix ends the name that an event file gives a date of a show, such as hamlet-2027-03-12-1930.
+var dateSuffix = regexp.MustCompile(`-\d{4}-\d\d-\d\d-\d{4}$`)
+
+// newNameConflict is nameConflict for a new event. It also keeps the names of a show's future dates from other
+// organizations. Such a name that is older than the show stays with its owner.
+func (m *Machine) newNameConflict(name string, show eventspec.ShowKey) query.NameConflict {
+	for _, wanted := range []struct{ field, name string }{{"name", name}, {"show", show.Name}} {
+		stem := dateSuffix.ReplaceAllString(wanted.name, "")
+		owner, reserved := m.ownerOf(stem)
+		own, isOlder := m.ownerOf(wanted.name)
+		if reserved && stem != wanted.name && owner.Organization != show.Organization && !(isOlder && own == show) {
+			return query.NameConflict{Field: wanted.field, Reason: fmt.Sprintf(
+				"%q is the name of a date of another organization's show: choose another name", wanted.name)}
+		}
+	}
+	return m.nameConflict(name, show)
 }
 
 // nameConflict returns why a date of a show cannot have this name, or the zero value if it can.

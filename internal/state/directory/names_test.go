@@ -31,6 +31,8 @@ func TestANameBelongsToOneShow(t *testing.T) {
 			{"rival", "HAMLET", "other", "show"},
 			{"rival", "", "second", "name"},
 			{"rival", "second", "other", "show"},
+			{"rival", "", "hamlet-2027-03-12-1930", "name"},
+			{"rival", "hamlet-2027-03-12-1930", "other", "show"},
 			{"", "", "hamlet", "name"},
 			{"acme", "other", "hamlet", "name"},
 			{"acme", "Hamlet", "other", "show"},
