@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
 
-// This file remembers the sessions of which staff have signed out, until they would have expired. Sessions themselves
+// This file remembers the sessions of which staff have signed out, or that a removal has ended, until they would have expired. Sessions themselves
 // are signed tokens, and are not stored.
 //
 // An entry with a zero ID stands for all sessions of its person that expire no later than it does.
@@ -69,6 +69,15 @@ func (m *Machine) endSession(s organization.Session) holdfast.Outcome {
 	}
 	m.endedSessions = all
 	return holdfast.OK
+}
+
+// endSessionsWithoutRole ends all sign-ins so far of a person who has lost their last role, so that a new invitation does
+// not bring them back. If the table is full, they stay useless for as long as the person has no role.
+func (m *Machine) endSessionsWithoutRole(mail string) {
+	hasRole := slices.ContainsFunc(m.users, func(u organization.Member) bool { return u.Mail == mail })
+	if !hasRole && organization.IsPerson(mail) {
+		m.endSession(organization.Session{Mail: mail, UntilMs: m.wallMs + organization.SignInLife.Milliseconds() - 1})
+	}
 }
 
 // checkSessions verifies the ended sessions, and calls broken for each violated invariant.

@@ -43,3 +43,27 @@ func TestEndedSessionsAreBoundedAndStayEnded(t *testing.T) {
 		t.Errorf("expired sessions are kept: %+v", m.endedSessions)
 	}
 }
+
+func TestTheLastRemovalEndsASessionForGood(t *testing.T) {
+	m := New(Config{Shards: 1})
+	put := func(name string, role holdfast.UserRole) {
+		m.wallMs++
+		m.putUser(holdfast.User{Organization: name, Mail: "anna@example.org", Role: role}, "operator/otto")
+	}
+	signIn := func() organization.Session {
+		until := m.wallMs + organization.SignInLife.Milliseconds()
+		return organization.Session{Mail: "anna@example.org", ID: [16]byte{1}, UntilMs: until}
+	}
+	put("acme", holdfast.RoleViewer)
+	put("rival", holdfast.RoleViewer)
+	session := signIn()
+	put("rival", holdfast.NoRole)
+	if m.hasEnded(session) {
+		t.Error("one organization has signed the person out of another")
+	}
+	put("acme", holdfast.NoRole)
+	put("acme", holdfast.RoleViewer)
+	if !m.hasEnded(session) || m.hasEnded(signIn()) {
+		t.Error("the old session is back, or a new one does not work")
+	}
+}

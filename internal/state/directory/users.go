@@ -49,6 +49,7 @@ func (m *Machine) putUser(u holdfast.User, author string) command.Result {
 	m.users = users
 	if found {
 		m.endOrphans(u.Organization, author)
+		m.endSessionsWithoutRole(u.Mail)
 	}
 	m.dropInvitations(u.Organization, u.Mail)
 	return command.Result{Outcome: holdfast.OK}

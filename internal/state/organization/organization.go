@@ -7,6 +7,7 @@ package organization
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -122,6 +123,9 @@ type Session struct {
 	ID      [16]byte `cbor:"2,keyasint,omitzero"` // random
 	UntilMs int64    `cbor:"3,keyasint,omitzero"` // when all its tokens have expired, in Unix milliseconds
 }
+
+// SignInLife is the time from the start of a sign-in to Session.UntilMs: that of its link, and then of its session.
+const SignInLife = 36 * time.Hour
 
 // Invitation offers a role to the person with a mail address. It has no secret: the person answers with the signed
 // link in its mail, or after signing in.
