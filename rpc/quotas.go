@@ -345,11 +345,13 @@ func (h *holdings) used(counts func(*heldEvent) bool) holdfast.Quotas {
 			seats += spec.Units()
 			bytes += len(spec.Append(nil))
 			pictures[spec.Details.Picture.Hash] = true
+			used.HallParts = max(used.HallParts, int64(spec.Parts()))
 		}
 		if len(e.proposed) == 0 { // otherwise a new picture replaces this one
 			pictures[e.current.Details.Picture.Hash] = true
 		}
 		used.Events++
+		used.HallParts = max(used.HallParts, int64(e.current.Parts()))
 		used.Seats += int64(max(seats, e.units))
 		used.EventBytes += int64(max(bytes, e.bytes))
 		used.AccessCodes += int64(e.codes)

@@ -51,6 +51,13 @@ func TestEveryQuota(t *testing.T) {
 						_, err = eventplan.Put(ctx, c, spec)
 					case "seats":
 						_, err = eventplan.Put(ctx, c, fieldOf(organization, organization, uint32(1+n)))
+					case "hall-parts":
+						for i := range n {
+							section := spec.Sections[0]
+							section.Name = fmt.Sprint("field ", i)
+							spec.Sections = append(spec.Sections, section)
+						}
+						_, err = eventplan.Put(ctx, c, spec)
 					case "access-codes":
 						err = accesscode.PutHashes(ctx, c, first.EventRef, eventspec.CodeScope{}, holdfast.AccessCode{byte(n)})
 					case "users":

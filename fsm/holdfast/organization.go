@@ -31,6 +31,9 @@ type Quotas struct {
 	AccessCodes  int64 `cbor:"5,keyasint,omitzero"`
 	Users        int64 `cbor:"6,keyasint,omitzero"` // read-only links of the dashboard included
 	CommandsRate int64 `cbor:"7,keyasint,omitzero"` // commands that its users send to one node in a minute
+	// HallParts counts the sections, rows and runs of seats of the largest hall. A change of an event stops its shard for
+	// a time that grows with them.
+	HallParts int64 `cbor:"8,keyasint,omitzero"`
 }
 
 // Quota is one field of Quotas.
@@ -45,6 +48,7 @@ func AllQuotas() []Quota {
 	return []Quota{
 		{"events", 1000, func(q *Quotas) *int64 { return &q.Events }},
 		{"seats", 1_000_000, func(q *Quotas) *int64 { return &q.Seats }},
+		{"hall-parts", 10_000, func(q *Quotas) *int64 { return &q.HallParts }},
 		{"event-bytes", 32 << 20, func(q *Quotas) *int64 { return &q.EventBytes }},
 		{"pictures", 32, func(q *Quotas) *int64 { return &q.Pictures }},
 		{"access-codes", 250_000, func(q *Quotas) *int64 { return &q.AccessCodes }},

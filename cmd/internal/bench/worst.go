@@ -73,6 +73,7 @@ Exit code 3: --max-command or --max-p99 was missed, or a hold of the other organ
 const (
 	byVisitor      = "visitor"
 	byOrganization = "organization"
+	byOversized    = "oversized" // an organization for which an operator has raised the quota "hall-parts"
 	byCluster      = "cluster" // the nodes themselves, or an operator
 )
 

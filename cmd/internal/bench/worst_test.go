@@ -11,14 +11,19 @@ import (
 
 func TestTheSlowHallsFitTheDefaultQuotas(t *testing.T) {
 	var seats, bytes int64
-	for _, h := range slowHalls() {
+	quotas := holdfast.Quotas{}.WithDefaults()
+	for _, h := range append(slowHalls(), largestHall()) {
 		if err := h.spec.Validate(); err != nil {
 			t.Errorf("%s: %v", h.spec.Name, err)
 		}
+		if parts := int64(h.spec.Parts()); parts > quotas.HallParts != h.oversized {
+			t.Errorf("%s has %d parts", h.spec.Name, parts)
+		}
+	}
+	for _, h := range withinQuotas(slowHalls()) {
 		seats += int64(h.spec.Units())
 		bytes += int64(len(h.spec.Append(nil)))
 	}
-	quotas := holdfast.Quotas{}.WithDefaults()
 	if seats > quotas.Seats || bytes > quotas.EventBytes || int64(largestHall().spec.Units()) != quotas.Seats {
 		t.Errorf("the halls have %d seats and %d bytes; the quotas are %+v", seats, bytes, quotas)
 	}

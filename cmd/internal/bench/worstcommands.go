@@ -70,6 +70,10 @@ func (s *commandSearch) measure(by, kind, what string, f func() string) (ms floa
 	ms = milliseconds(localcluster.CPUTime(os.Getpid()) - began)
 	runtime.ReadMemStats(&after)
 	s.tried++
+	if by == byOrganization && s.hall.oversized {
+		by = byOversized
+		kind = byOversized + kind
+	}
 	if s.byKind == nil {
 		s.byKind = map[string]cost{}
 	}

@@ -2,6 +2,7 @@ package bench
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -9,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file builds halls that are slow to search. Together they stay within an organization's default quotas.
+// This file builds halls that are slow to search and to change.
 
 const (
 	slowOrganization = "slow"
@@ -23,6 +24,8 @@ const (
 type slowHall struct {
 	spec    eventspec.Spec
 	blocked []holdfast.SeatIndex
+	// oversized is true if an operator must raise the quota "hall-parts" for it. Visitors can still meet such a hall.
+	oversized bool
 
 	// dearestWish is the wish that has cost the most, with its choices. commandSearch finds it.
 	dearestWish command.SeatSelection
@@ -54,11 +57,27 @@ func plainRows(count int, seats uint16) (rows []eventspec.Row) {
 	return rows
 }
 
+// slowHalls returns each kind of hall as large as the default quotas allow. If an event can have it larger, that follows
+// as an oversized hall.
 func slowHalls() []*slowHall {
+	partsMax := int(holdfast.Quotas{}.WithDefaults().HallParts)
+	halls := slowHallsOf(partsMax)
+	for _, h := range slowHallsOf(math.MaxInt) {
+		if h.spec.Parts() > partsMax {
+			h.oversized = true
+			h.spec.Name += "-oversized"
+			halls = append(halls, h)
+		}
+	}
+	return halls
+}
+
+// slowHallsOf returns halls of at most this many parts: see eventspec.Spec.Parts.
+func slowHallsOf(parts int) []*slowHall {
 	const sections = 64 * slowTiers
 	tiny := newSlowHall("one-seat-sections", sections, func(int) []eventspec.Row { return plainRows(1, 1) })
 
-	striped := newSlowHall("a-tier-for-each-row", 600, func(int) []eventspec.Row {
+	striped := newSlowHall("a-tier-for-each-row", min(600, parts/(1+slowTiers)), func(int) []eventspec.Row {
 		rows := plainRows(slowTiers, 1)
 		for i := 1; i < len(rows); i++ {
 			rows[i].Tier = eventspec.TierOf(holdfast.TierIndex(i))
@@ -66,7 +85,7 @@ func slowHalls() []*slowHall {
 		return rows
 	})
 
-	accessible := newSlowHall("wheelchair-spaces", sections, func(int) []eventspec.Row {
+	accessible := newSlowHall("wheelchair-spaces", min(sections, parts/5), func(int) []eventspec.Row {
 		return []eventspec.Row{{Label: "1", Seats: 3, Runs: []eventspec.SeatRun{
 			{Seats: 1, First: 1, Step: 1, Access: eventspec.WheelchairSpace},
 			{Seats: 1, First: 2, Step: 1, Access: eventspec.CompanionSeat},
@@ -74,7 +93,7 @@ func slowHalls() []*slowHall {
 		}}}
 	})
 	spaces := eventspec.Allocation{Name: "accessible"}
-	for i := range holdfast.SectionIndex(sections) {
+	for i := range holdfast.SectionIndex(len(accessible.spec.Sections)) {
 		spaces.Spans = append(spaces.Spans, eventspec.Span{Section: i, Last: 1})
 	}
 	accessible.spec.Allocations = append([]eventspec.Allocation{spaces}, accessible.spec.Allocations...)
@@ -85,7 +104,7 @@ func slowHalls() []*slowHall {
 	})
 	long.blockEvery(4)
 
-	const longSection = 60_000 // rows
+	longSection := min(60_000, parts-2*slowTiers) // rows
 	deep := newSlowHall("one-deep-section", slowTiers, func(section int) []eventspec.Row {
 		if section < slowTiers-1 {
 			return plainRows(1, 2)
@@ -96,7 +115,7 @@ func slowHalls() []*slowHall {
 
 	aisles := newSlowHall("an-aisle-after-3-seats", slowTiers, func(int) []eventspec.Row {
 		row := eventspec.Row{Label: "1"}
-		for row.Seats+3 <= eventspec.IrregularSeatsMax/slowTiers {
+		for row.Seats+3 <= eventspec.IrregularSeatsMax/slowTiers && len(row.Runs) < parts/slowTiers-2 {
 			row.Runs = append(row.Runs, eventspec.SeatRun{Seats: 3, First: row.Seats + 1, Step: 1, Aisle: row.Seats > 0})
 			row.Seats += 3
 		}
@@ -107,7 +126,7 @@ func slowHalls() []*slowHall {
 
 // largestHall has as many seats as the default quota allows.
 func largestHall() *slowHall {
-	h := newSlowHall("a-million-seats", 100, func(int) []eventspec.Row { return plainRows(250, 40) })
+	h := newSlowHall("a-million-seats", 100, func(int) []eventspec.Row { return plainRows(80, 125) })
 	h.spec.HoldRules.NoOrphans = false
 	return h
 }

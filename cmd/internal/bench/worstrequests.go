@@ -22,6 +22,7 @@ import (
 	"github.com/prometheus/procfs"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -65,7 +66,7 @@ func (f worstFlags) tryRequests(ctx context.Context, out *console.Console, halls
 		if err := s.open(ctx, c, halls); err != nil {
 			return err
 		}
-		requests, err := s.ownerRequests(ctx, halls)
+		requests, err := s.ownerRequests(ctx, withinQuotas(halls))
 		if err != nil {
 			return err
 		}
@@ -84,6 +85,10 @@ func (f worstFlags) tryRequests(ctx context.Context, out *console.Console, halls
 		}
 		return cmp.Or(ctx.Err(), cluster.CheckRunning())
 	})
+}
+
+func withinQuotas(halls []*slowHall) []*slowHall {
+	return slices.DeleteFunc(slices.Clone(halls), func(h *slowHall) bool { return h.oversized })
 }
 
 // dearestRequests returns, for a visitor and for an organization, the request that stops a shard the longest, and the one
@@ -113,6 +118,11 @@ func (s *worstSite) open(ctx context.Context, c *client.Client, halls []*slowHal
 			}
 		}
 		return e.Shard, err
+	}
+	// The owner's requests do not use what this allows: they are only about the halls within the default quotas.
+	raised := holdfast.Organization{Name: slowOrganization, Quotas: holdfast.Quotas{HallParts: 1 << 20, Seats: 1 << 22}}
+	if err := admin.Of(c).PutOrganization(ctx, raised); err != nil {
+		return err
 	}
 	lonely := map[holdfast.ShardID]bool{} // shards with a slow hall and no neighbour
 	for _, h := range halls {
