@@ -73,6 +73,7 @@ var handlers = byKind(
 	newHandler((*Machine).markRefunded, (*Machine).fillMarkRefundedResult),
 	newHandler((*Machine).setRestoreEpoch, nil),
 	newHandler((*Machine).putPerson, nil),
+	newHandler((*Machine).correctPerson, nil),
 	newHandler((*Machine).erasePerson, nil),
 	newHandler((*Machine).mailOrder, nil),
 	newHandler((*Machine).reseatOrder, (*Machine).fillReseatResult),

@@ -29,6 +29,17 @@ func (m *Machine) putPerson(c *command.PutPerson) holdfast.Outcome {
 	return holdfast.OK
 }
 
+// correctPerson replaces the personal data of an order's buyer.
+func (m *Machine) correctPerson(c *command.CorrectPerson) holdfast.Outcome {
+	if _, _, o := m.findOrder(c.Event, c.Order); o != holdfast.OK {
+		return o
+	}
+
+	m.setPerson(c.Order.Hold(), c.Ciphertext)
+	m.personChanged(c.Order.Hold(), holdfast.HistoryDetailsChanged)
+	return holdfast.OK
+}
+
 // setPerson stores or replaces personal data, and returns its slot in state.persons.
 func (m *Machine) setPerson(hold holdfast.HoldID, blob []byte) uint32 {
 	m.deletePerson(hold)

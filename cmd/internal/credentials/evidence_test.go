@@ -47,6 +47,20 @@ func (b *browser) getEverything(event, order string) map[string]string {
 	return answers
 }
 
+func TestACorrectedNameHasItsAuthor(t *testing.T) {
+	s := newSite(t)
+	order := organizer.OrderRef{Event: "gala", Order: s.buy().id.String()}
+	c := s.addUser("acme", holdfast.RoleSupport)
+	change := organizer.BuyerChange{Name: "Ada Byron"}
+	change.OrderAction = organizer.OrderAction{Event: order.Event, Order: order.Order}
+	do(s, c.caller(), organizer.ChangeBuyer, change)
+	history := do(s, s.operator(""), organizer.GetOrderHistory, order).Items
+	isCorrection := func(x organizer.HistoryEntry) bool { return x.Kind == "details_changed" && x.Author == "acme/"+c.Mail }
+	if !slices.ContainsFunc(history, isCorrection) {
+		t.Errorf("the history: %+v", history)
+	}
+}
+
 func TestStaffGetNoLastingLinkAndNoCodeWithoutARecord(t *testing.T) {
 	s := newSite(t)
 	p := s.buy()

@@ -72,5 +72,5 @@ func (c *Call) storeBuyer(id holdfast.OrderID, buyer person.Person) error {
 	if err != nil {
 		return err
 	}
-	return person.StoreOf(c.DataClient).PutPerson(c, c.Event.EventRef, id.Hold(), blob)
+	return c.send(&command.CorrectPerson{Order: id, Ciphertext: blob})
 }

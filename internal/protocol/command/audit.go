@@ -17,7 +17,7 @@ import (
 //
 //	audit:"name"    shows it under another name
 //	audit:"-"       does not show it
-//	audit:"secret"  does not even store it; the field must be an array of bytes
+//	audit:"secret"  does not even store it; the field must be an array or a slice of bytes
 
 // Audited reports whether a command belongs in the audit log, which records the changes made by organizers and
 // operators.

@@ -179,10 +179,9 @@ func IntentOf(cmd []byte) (Kind, [16]byte) {
 	if len(cmd) < headerBytes || len(cmd) < bodyOffset(cmd) {
 		return 0, [16]byte{}
 	}
-	hash := sha256.New()
-	hash.Write(binary.LittleEndian.AppendUint32(nil, uint32(EventOf(cmd))))
-	hash.Write(cmd[bodyOffset(cmd):])
-	return KindOf(cmd), [16]byte(hash.Sum(nil))
+	contents := binary.LittleEndian.AppendUint32(make([]byte, 0, 256), uint32(EventOf(cmd))) // on the stack, for a sale
+	sum := sha256.Sum256(append(contents, cmd[bodyOffset(cmd):]...))
+	return KindOf(cmd), [16]byte(sum[:])
 }
 
 // RequestFingerprint returns a hash of an encoded command that leaves out the command's id and event. It is for

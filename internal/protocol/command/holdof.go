@@ -27,6 +27,7 @@ func (c *WithdrawOffer) hold() holdfast.HoldID          { return c.Order.Hold() 
 func (c *AcceptTicket) hold() holdfast.HoldID           { return c.Order.Hold() }
 func (c *RecallTicket) hold() holdfast.HoldID           { return c.Order.Hold() }
 func (c *GiveOutTickets) hold() holdfast.HoldID         { return c.Order.Hold() }
+func (c *CorrectPerson) hold() holdfast.HoldID          { return c.Order.Hold() }
 func (c *ReturnTicket) hold() holdfast.HoldID           { return c.Order.Hold() }
 func (c *WithdrawReturn) hold() holdfast.HoldID         { return c.Order.Hold() }
 func (c *ClaimOffer) hold() holdfast.HoldID             { return c.Hold }

@@ -16,6 +16,18 @@ func (c *PutPerson) Validate() error {
 	return inRange("ciphertext", len(c.Ciphertext), 1, holdfast.PersonBytesMax)
 }
 
+// CorrectPerson replaces the encrypted personal data of an order's buyer, and names the colleague who did it.
+type CorrectPerson struct {
+	Header `cbor:"-"`
+	Order  holdfast.OrderID `cbor:"1,keyasint,omitzero"`
+	// Ciphertext: the encrypted data, 1 to PersonBytesMax bytes.
+	Ciphertext []byte `cbor:"2,keyasint,omitempty" audit:"secret"`
+}
+
+func (c *CorrectPerson) Validate() error {
+	return inRange("ciphertext", len(c.Ciphertext), 1, holdfast.PersonBytesMax)
+}
+
 // ErasePerson deletes the personal data of a hold or order.
 type ErasePerson struct {
 	Header `cbor:"-"`

@@ -341,6 +341,10 @@ func (d *driver) putPerson(t *dice, h command.Header, e *modelEvent) command.Com
 	return &command.PutPerson{Header: h, Hold: d.holdOf(t, e, mayPay).id, Ciphertext: drawPerson(t)}
 }
 
+func (d *driver) correctPerson(t *dice, h command.Header, e *modelEvent) command.Command {
+	return &command.CorrectPerson{Header: h, Order: d.holdOf(t, e, isOrder).id.Order(), Ciphertext: drawPerson(t)}
+}
+
 func (d *driver) erasePerson(t *dice, h command.Header, e *modelEvent) command.Command {
 	if id, ok := preferring(t, d.holdIDs, func(id holdfast.HoldID) bool { return e.persons[id] != nil }); ok {
 		return &command.ErasePerson{Header: h, Hold: id}

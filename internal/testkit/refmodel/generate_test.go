@@ -94,6 +94,7 @@ var generators = []generator{
 	{command.KindFor[command.CancelInvoice](), "orders", 1, (*driver).cancelInvoice},
 	{command.KindFor[command.Scan](), "orders", 5, (*driver).scan},
 	{command.KindFor[command.UndoScan](), "orders", 1, (*driver).undoScan},
+	{command.KindFor[command.CorrectPerson](), "orders", 1, (*driver).correctPerson},
 	{command.KindFor[command.ErasePerson](), "orders", 1, (*driver).erasePerson},
 
 	{command.KindFor[command.OfferTicket](), "tickets", 6, (*driver).offerTicket},

@@ -61,9 +61,10 @@ var possibleOutcomes = map[string]string{
 	"reseat_order": ofEvent + "event_closed selection_invalid order_unknown seat_not_in_order seat_taken",
 	"move_tickets": ofOwnHold + `order_unknown order_not_paid seat_not_in_order ticket_not_valid ticket_used
 		move_not_allowed`,
-	"mail_order":   ofEvent + "order_unknown order_without_mail",
-	"put_person":   ofHold,
-	"erase_person": ofEvent,
+	"mail_order":     ofEvent + "order_unknown order_without_mail",
+	"put_person":     ofHold,
+	"correct_person": ofEvent + "order_unknown",
+	"erase_person":   ofEvent,
 
 	"scan":             ofEvent + "scan_id_reused scans_full",
 	"undo_scan":        ofEvent + "scan_unknown",

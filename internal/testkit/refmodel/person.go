@@ -17,6 +17,14 @@ func (m *model) putPerson(e *modelEvent, c *command.PutPerson) holdfast.Outcome 
 	return outcome
 }
 
+func (m *model) correctPerson(e *modelEvent, c *command.CorrectPerson) holdfast.Outcome {
+	if m.findOrder(e, c.Order) == nil {
+		return holdfast.OrderUnknown
+	}
+	e.persons[c.Order.Hold()] = c.Ciphertext
+	return holdfast.OK
+}
+
 func (m *model) erasePerson(e *modelEvent, c *command.ErasePerson) holdfast.Outcome {
 	if w := first(e.waitlist, func(w *modelWaiter) bool { return w.byMail() && w.offer == c.Hold }); w != nil {
 		m.removeFromWaitlist(e, w.buyer)

@@ -37,6 +37,7 @@ var ruleOf = byKind(
 	forEvent((*model).moveTickets),
 	forEvent((*model).mailOrder),
 	forEvent((*model).putPerson),
+	forEvent((*model).correctPerson),
 	forEvent((*model).erasePerson),
 
 	forLiveEvent((*model).scan),

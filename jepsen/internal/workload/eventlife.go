@@ -164,6 +164,7 @@ func (l *life) abandonPayments(p purchase) {
 func (l *life) reseat(p purchase) {
 	from := []holdfast.SeatIndex{1}
 	l.send(holdfast.OK, &command.GiveOutTickets{Order: p.hold.Order()})
+	l.send(holdfast.OK, &command.CorrectPerson{Order: p.hold.Order(), Ciphertext: []byte("corrected")})
 	l.send(holdfast.SeatTaken, &command.ReseatOrder{Order: p.hold.Order(), From: from, To: []holdfast.SeatIndex{2}})
 	l.send(holdfast.OK,
 		&command.ReseatOrder{Order: p.hold.Order(), From: from, To: []holdfast.SeatIndex{4}, Block: true})
