@@ -74,7 +74,7 @@ const (
 	byVisitor      = "visitor"
 	byOrganization = "organization"
 	byOversized    = "oversized" // an organization for which an operator has raised the quota "hall-parts"
-	byCluster      = "cluster" // the nodes themselves, or an operator
+	byCluster      = "cluster"   // the nodes themselves, or an operator
 )
 
 // worstReport is the result of "bench worst". Keep its JSON field names stable, because results are compared over time.
