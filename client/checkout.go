@@ -81,6 +81,7 @@ type SellRequest struct {
 	Amount           holdfast.Money
 	Payment          string // the provider's id of the payment, or an optional reference, such as an invoice's number
 	InvoiceOpen      bool   // with holdfast.SoldByInvoice: the buyer has yet to pay; see organizer.MarkInvoicePaid
+	WithoutFees      bool   // for a sale by staff: leave out the event's fees
 	// Mode (test or live) and Account identify the account at the payment provider that received the money. A paid sale
 	// needs them if the event has payment settings (eventspec.PaymentRules).
 	Mode    holdfast.PaymentMode
@@ -112,6 +113,7 @@ func (c *Client) Sell(ctx context.Context, req SellRequest) (holdfast.Order, err
 		Amount:          req.Amount,
 		Payment:         req.Payment,
 		InvoiceOpen:     req.InvoiceOpen,
+		WithoutFees:     req.WithoutFees,
 		Mode:            req.Mode,
 		Account:         req.Account,
 		CaptureBeforeMs: holdfast.WallMs(req.CaptureBefore),

@@ -111,9 +111,11 @@ func (s *state) indexEntry(x *orderindex.Index, e *event, o *orderRecord, q *eve
 
 // indexManualRefund leaves a sign that a cashier has paid out money, which may have been booked on an earlier day.
 func (s *state) indexManualRefund(x *orderindex.Index, e *event, r *manualRefund) {
-	if r.Order != 0 {
-		x.AddSum(e.spec.Organization, &orderindex.Sum{AtMs: r.AtMs, Event: e.id, By: s.orders.At(r.Order).Kind})
+	by := holdfast.SoldForCash // for an order that was paid online; the sum is 0, and any sale by staff is a sign
+	if r.Order != 0 && s.orders.At(r.Order).Kind.ByStaff() {
+		by = s.orders.At(r.Order).Kind
 	}
+	x.AddSum(e.spec.Organization, &orderindex.Sum{AtMs: r.AtMs, Event: e.id, By: by})
 }
 
 // addToSums adds a ledger entry to one sum for each of its tax rates. That of the tickets' rate gets the counts too,
@@ -130,12 +132,7 @@ func (s *state) addToSums(x *orderindex.Index, e *event, o *orderRecord, q *even
 			first.TicketsBack++
 		}
 	}
-	lines, _ := s.sumLines(o, q, entry.Tickets, entry.OrderFee)
-	amounts := lines.taxed
-	if !isSale {
-		amounts = taxedSums{}.minus(amounts)
-	}
-	for class, amount := range amounts.plus(entry.Kept).plus(entry.Credit) {
+	for class, amount := range s.sumsOf(o, q, entry) {
 		var sum orderindex.Sum
 		if eventspec.TaxClass(class) == eventspec.TaxClassOf(false) {
 			sum = first

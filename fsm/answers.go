@@ -53,7 +53,7 @@ var machineAnswers = query.Table(
 			h.TypePrices = m.typePrices(m.event(c.Event), h.Seats)
 		}
 		if h.State == holdfast.HoldHeld {
-			if quote := m.quoteFor(c, q.Hold, holdfast.PromoCode{}); quote.Mode != 0 {
+			if quote := m.quoteFor(c, query.QuoteRequest{Hold: q.Hold}); quote.Mode != 0 {
 				h.Quote = &quote
 				h.HasPerson = m.findPerson(q.Hold) != 0
 			}
@@ -63,7 +63,12 @@ var machineAnswers = query.Table(
 		return query.HoldAnswer{Hold: h}, nil
 	}),
 	query.Answer(query.Quote, func(m *Machine, c *query.Call, q query.QuoteRequest) (holdfast.Quote, error) {
-		return m.quoteFor(c, q.Hold, q.Promo), nil
+		return m.quoteFor(c, q), nil
+	}),
+	query.Answer(query.ReturnPreview, func(m *Machine, c *query.Call, q command.ReturnTicket) (holdfast.Outcome, error) {
+		q.Event = c.Event
+		_, outcome := m.checkReturn(&q)
+		return outcome, nil
 	}),
 	query.Answer(query.Order, func(m *Machine, c *query.Call, q query.OrderRequest) (holdfast.Order, error) {
 		o, ok := m.Order(q.Order)
@@ -275,8 +280,8 @@ func found[ID interface{ String() string }](ok bool, noun string, id ID) error {
 }
 
 // quoteFor returns the price of a hold of the call's event, with the identity that its payment needs.
-func (m *Machine) quoteFor(c *query.Call, hold holdfast.HoldID, promo holdfast.PromoCode) holdfast.Quote {
-	quote, outcome := m.Quote(c.Event, hold, promo)
+func (m *Machine) quoteFor(c *query.Call, q query.QuoteRequest) holdfast.Quote {
+	quote, outcome := m.quoteView(c.Event, q)
 	if outcome != holdfast.OK {
 		quote.Refused = outcome
 	}

@@ -50,7 +50,11 @@ func (m *Machine) staffHold(c *command.StaffHold) holdfast.Outcome {
 	}
 	p := m.beginPlan(e, id.StaffBuyer(), slot, 0, c.Allocation)
 	request := m.staffRequest(e, c, p.before)
-	if outcome := m.pickInShare(e, &request); outcome != holdfast.OK {
+	outcome := m.pickInShare(e, &request)
+	if outcome == holdfast.NotEnough && e.units.SpreadOverRows(&request) {
+		outcome = m.pickInShare(e, &request)
+	}
+	if outcome != holdfast.OK {
 		return outcome
 	}
 	p.units = m.picker.Units
@@ -160,7 +164,11 @@ func (m *Machine) markInvoicePaid(c *command.MarkInvoicePaid) holdfast.Outcome {
 
 	details := m.editDetails(order)
 	details.InvoiceOpen = false
-	m.bookNote(order, holdfast.LedgerInvoicePaid, details.RemainingMinor+details.Kept.minor())
+	details.InvoiceWay = cmp.Or(c.Way, holdfast.ByTransfer)
+	details.InvoiceCashier = m.event(c.Event).cashierNumber(m.author)
+	paid := details.RemainingMinor + details.Kept.minor()
+	m.bookNote(order, holdfast.LedgerInvoicePaid, paid)
+	m.record(order, changeInvoicePaid.of(0, paid))
 	return holdfast.OK
 }
 
@@ -170,12 +178,16 @@ func (m *Machine) cancelInvoice(c *command.CancelInvoice) holdfast.Outcome {
 	if outcome != holdfast.OK {
 		return outcome
 	}
-
 	value := m.state.valueOf(m.state.orders.At(order))
+	if used, _ := m.state.usedTickets(m.state.orders.At(order)); used&value.open != 0 && !c.EvenIfUsed {
+		return holdfast.TicketUsed
+	}
+
 	due := value.remaining + value.kept.minor()
 	m.book(order, m.state.newEntry(holdfast.LedgerInvoiceCancelled, due, &value, &orderValue{}))
 	m.setValue(order, &orderValue{})
 	m.cancelOrder(m.state.orders.At(order).Hold)
+	m.record(order, changeInvoiceCancelled.of(value.open, due))
 	return holdfast.OK
 }
 
@@ -198,42 +210,45 @@ func (s *state) invoiceReductions(details *orderDetails) iter.Seq2[int64, int64]
 	}
 }
 
-// Takings adds up what each cashier has sold and paid out for an event, which must exist, from fromMs until before
-// untilMs on the wall clock.
+// Takings adds up what each cashier has sold, collected and paid out for an event, which must exist, from fromMs until
+// before untilMs on the wall clock.
 func (sv *StateView) Takings(id holdfast.EventID, fromMs, untilMs int64) (all view.Takings) {
 	s := &sv.state
 	e := sv.event(id)
-	counts := func(o *orderRecord, ms int64) bool {
-		return ms >= fromMs && ms < untilMs && o.Kind.ByStaff()
+	add := func(atMs int64, total view.CashierTotal) {
+		total.Currency = e.spec.Currency
+		if atMs >= fromMs && atMs < untilMs {
+			all.Add(total)
+		}
 	}
 	for _, o := range s.ordersOf(e) {
-		if o.Kind == holdfast.SoldByInvoice {
-			details := s.detailsOf(o)
-			for atMs, minor := range s.invoiceReductions(&details) {
-				if counts(o, atMs) {
-					all.Add(view.CashierTotal{Cashier: e.cashier(details.Cashier), By: o.Kind.String(),
-						Currency: e.spec.Currency, RefundedMinor: minor})
-				}
-			}
-		}
-		if !counts(o, o.SoldAtMs) {
+		if !o.Kind.ByStaff() {
 			continue
 		}
 		details := s.detailsOf(o)
-		sale := view.CashierTotal{Cashier: e.cashier(details.Cashier), By: o.Kind.String(), Currency: e.spec.Currency,
-			Orders: 1, SoldMinor: details.Quote.TotalMinor}
+		sale := view.CashierTotal{Cashier: e.cashier(details.Cashier), By: o.Kind.String(), Orders: 1,
+			SoldMinor: details.Quote.TotalMinor}
 		for _, t := range s.ticketsOf(o) {
 			if !t.Extra {
 				sale.Tickets++
 			}
 		}
-		all.Add(sale)
+		add(o.SoldAtMs, sale)
+		if o.Kind != holdfast.SoldByInvoice {
+			continue
+		}
+		for atMs, minor := range s.invoiceReductions(&details) {
+			add(atMs, view.CashierTotal{Cashier: sale.Cashier, By: sale.By, RefundedMinor: minor})
+		}
+		for _, entry := range s.entriesOf(&details) {
+			if entry.Kind == holdfast.LedgerInvoicePaid {
+				add(entry.AtMs, view.CashierTotal{Cashier: e.cashier(details.InvoiceCashier), By: details.InvoiceWay.String(),
+					CollectedMinor: entry.AmountMinor})
+			}
+		}
 	}
 	for r := range s.manualRefundsIn(e) {
-		if r.Order != 0 && counts(s.orders.At(r.Order), r.AtMs) {
-			all.Add(view.CashierTotal{Cashier: r.Author, By: s.orders.At(r.Order).Kind.String(),
-				Currency: e.spec.Currency, RefundedMinor: r.AmountMinor})
-		}
+		add(r.AtMs, view.CashierTotal{Cashier: r.Author, By: r.Way.String(), RefundedMinor: r.AmountMinor})
 	}
 	return all
 }

@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"math/bits"
+
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -17,7 +19,11 @@ func (m *Machine) cancelEvent(e *event, c *command.CancelEvent) holdfast.Outcome
 	case e.spec.Status == eventspec.StatusDraft:
 		return e.refuse(c, conflict("status", "the event is a draft that buyers have not seen: delete it instead"))
 	case len(e.orders) > 0 && !c.Confirm:
-		return e.refuse(c, needsConfirmation([]view.Impact{{Field: "status", Text: "all their orders are refunded"}}))
+		text := "all their orders are refunded"
+		if e.scans.Len() > 0 {
+			text += ", also tickets that have entered"
+		}
+		return e.refuse(c, needsConfirmation([]view.Impact{{Field: "status", Text: text}}))
 	}
 
 	next := *e.spec
@@ -30,6 +36,7 @@ func (m *Machine) cancelEvent(e *event, c *command.CancelEvent) holdfast.Outcome
 	e.orderSweeps = orderSweeps{}
 	e.finishMessage()
 	e.life.CancellationText = c.Text
+	e.life.CancelledMs = m.state.wallMs
 	m.startOrderSweep(e, holdfast.NotificationEventCancelled, m.nextOrderSlot())
 	m.announce(e)
 	return holdfast.OK
@@ -47,13 +54,13 @@ func (m *Machine) notifyOrRefund(e *event, order uint32, reason holdfast.Notific
 		m.mailMessage(e, order)
 		return true
 	case reason != holdfast.NotificationEventCancelled:
-		m.notify(order, reason)
+		m.record(order, changeOfEvent(reason).of(0, 0))
 		return true
 	}
 	// Record the refund even if the payment is disputed. In that case the refund waits for the bank's decision, and is
 	// not paid out if a chargeback returns the money.
 	m.refundInFull(order, m.state.ownTickets(&o), false)
-	m.notify(order, holdfast.NotificationEventCancelled)
+	m.record(order, changeOfEvent(reason).of(0, 0))
 	return true
 }
 
@@ -68,6 +75,8 @@ func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
 			continue
 		}
 		a.Orders++
+		used, _ := s.usedTickets(o)
+		a.Entered += int64(bits.OnesCount64(uint64(used & s.ownTickets(o))))
 		if a.Mails == 0 {
 			a.Example = s.holds.At(o.Hold).ID.Order()
 		}
@@ -109,12 +118,8 @@ func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 	}
 	o := m.state.orders.At(m.state.holds.At(slot).Order)
 	details := m.state.detailsOf(o)
-	own := m.state.ownTickets(o) &^ m.state.passedOn(&details)
-	for index, t := range m.state.ticketsOf(o) {
-		if e.wasUsed(t) {
-			own &^= 1 << index
-		}
-	}
+	used, _ := m.state.usedTickets(o)
+	own := m.state.ownTickets(o) &^ m.state.passedOn(&details) &^ used
 	payer, _ := m.payerOf(m.state.holds.At(slot).Order, 0)
 	paid := m.state.orders.At(payer)
 	switch {

@@ -41,6 +41,9 @@ func (c *checker) checkReceiptsOf(o *orderRecord, details *orderDetails, all []i
 		for _, t := range taxes {
 			left.Add(t)
 		}
+		for class, minor := range entry.Rounding { // what is left must be right apart from that: see roundTax
+			left.Add(holdfast.Taxed{TaxBps: q.Rates[class], TaxMinor: -int64(minor)})
+		}
 	}
 	for _, t := range left {
 		if t.GrossMinor < 0 || t.TaxMinor < 0 || t.TaxMinor > 0 && (t.GrossMinor == 0 || t.TaxBps == 0) {

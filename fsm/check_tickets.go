@@ -96,7 +96,9 @@ func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDet
 	chargedBack := int64(0)
 	records := s.entriesOf(details)
 	for _, record := range records {
-		entry := s.entryView(o, &details.Quote, record).Amounts()
+		unrounded := *record // rounding is no part of what the order is worth
+		clear(unrounded.Rounding[:])
+		entry := s.entryView(o, &details.Quote, &unrounded).Amounts()
 		sum = sum.Plus(entry)
 		booked = booked ^ record.Tickets
 		switch record.Kind {
@@ -137,6 +139,9 @@ func (c *checker) checkSaleKindOf(o *orderRecord, h *holdRecord, details *orderD
 	switch {
 	case int(details.Cashier) > len(c.state.events[h.Event].life.Cashiers), details.Cashier != 0 && !o.Kind.ByStaff():
 		wrong = "an invalid cashier"
+	case int(details.InvoiceCashier) > len(c.state.events[h.Event].life.Cashiers), details.InvoiceWay > holdfast.ByTransfer,
+		details.InvoiceWay != 0 && (details.InvoiceOpen || o.Kind != holdfast.SoldByInvoice):
+		wrong = "an invalid payment of an invoice"
 	case details.InvoiceOpen && (o.Kind != holdfast.SoldByInvoice || worth == 0 || paidBack != 0):
 		wrong = "an open invoice that cannot be open"
 	case o.Kind == holdfast.SoldComplimentary && details.Quote.TotalMinor != 0:

@@ -86,6 +86,6 @@ func (c *checker) checkResale(order uint32, details *orderDetails, index int, t 
 	)
 	c.require(c.resales[resaleSeat{h.Event, t.Seat}] == order, RuleResale,
 		"seat %d was returned by %s, but the index has another order or none", t.Seat, h.ID.Order())
-	c.require(!c.state.isResold(e, t.Seat), RuleResale,
+	c.require(!c.state.isResold(e, t.Seat) || e.wasUsed(t), RuleResale,
 		"seat %d is %s, but %s, which returned it, has no refund", t.Seat, e.units.State(t.Seat), h.ID.Order())
 }

@@ -19,25 +19,26 @@ import (
 
 // scanRecord is one scan. Records are never deleted, so that an id counts once however late it is repeated.
 type scanRecord struct {
-	ID        holdfast.ScanID
-	AtMs      int64
-	Ticket    holdfast.TicketRef
-	Previous  uint32 // slot of the ticket's scan that arrived before this one; derived
-	OfTicket  uint32 // slot in state.tickets, or 0 unless Known; derived
-	Author    uint16 // see event.cashierNumber
-	Verdict   holdfast.Verdict
-	Known     bool // the event had the ticket, so the scan is in that ticket's list
-	Out       bool
-	Offline   bool
-	Undone    bool
-	DoorBytes uint8
-	Door      [holdfast.DoorBytesMax]byte
+	ID               holdfast.ScanID
+	AtMs             int64
+	Ticket           holdfast.TicketRef
+	Previous         uint32 // slot of the ticket's scan that arrived before this one; derived
+	OfTicket         uint32 // slot in state.tickets, or 0 unless Known; derived
+	Author           uint16 // see event.cashierNumber
+	Verdict          holdfast.Verdict
+	Known            bool // the event had the ticket, so the scan is in that ticket's list
+	Out              bool
+	Offline          bool
+	Undone           bool
+	Earlier, GivenUp bool // see holdfast.Scan
+	DoorBytes        uint8
+	Door             [holdfast.DoorBytesMax]byte
 }
 
 func (x *scanRecord) door() string { return string(x.Door[:x.DoorBytes]) }
 
 // counts reports whether the scan takes its ticket in or out.
-func (x *scanRecord) counts() bool { return x.Verdict.Passes() && !x.Undone }
+func (x *scanRecord) counts() bool { return x.Verdict.Passes() && !x.Undone && !x.Earlier }
 
 // scansOf returns the scans of a ticket, the last to arrive first.
 func (e *event) scansOf(t *ticketRecord) iter.Seq2[uint32, *scanRecord] {
@@ -79,6 +80,33 @@ func (e *event) wasUsed(t *ticketRecord) bool {
 	return last != nil
 }
 
+// usedTickets returns the tickets of an order that were used, and those of them that are inside.
+func (s *state) usedTickets(o *orderRecord) (used, inside ticketSet) {
+	e := s.events[s.holds.At(o.Hold).Event]
+	for index, t := range s.ticketsOf(o) {
+		last, _ := e.scansAround(t, 0)
+		if last != nil {
+			used |= 1 << index
+		}
+		if last != nil && !last.Out {
+			inside |= 1 << index
+		}
+	}
+	return used, inside
+}
+
+// emptyHouse makes all scans so far count no longer, because the event takes place on another day.
+func (m *Machine) emptyHouse(e *event) {
+	e.life.EmptiedMs = m.state.wallMs
+	for slot := range uint32(e.scans.Slots()) {
+		x := e.scans.Edit(slot + 1)
+		x.Earlier = true
+		if x.GivenUp {
+			m.noteResale(e, m.state.tickets.At(x.OfTicket).Seat)
+		}
+	}
+}
+
 // addScansToView sets the fields of a ticket's view that its scans decide.
 func (e *event) addScansToView(t *ticketRecord, v *holdfast.Ticket) {
 	if last, _ := e.scansAround(t, 0); last != nil {
@@ -93,7 +121,7 @@ func (s *state) doorTicket(o *orderRecord, details *orderDetails, index int, t *
 	h := s.holds.At(o.Hold)
 	v := s.ticketView(o, details, index, t)
 	return v.AtDoor(holdfast.TicketRef{Order: o.Code, Number: v.Number, Event: s.events[h.Event].id,
-		Check: h.ID.Order().Check(), Version: v.Version})
+		Check: h.ID.Order().Check(), Version: v.Version}, details.InvoiceOpen)
 }
 
 // findScannedTicket returns the slots of the order and of the ticket with this order code and number, or zeros.
@@ -129,6 +157,8 @@ func (m *Machine) scan(c *command.Scan) holdfast.Outcome {
 	}
 	var ticket uint32
 	x.Verdict, ticket = m.verdictOf(e, c, x.AtMs)
+	x.Earlier = x.AtMs < e.life.EmptiedMs
+	late := c.OfflineMs != 0 && ticket != 0 && m.judgeAtItsTime(e, &x)
 	if c.OfflineMs != 0 {
 		x.markOffline()
 	}
@@ -152,7 +182,11 @@ func (m *Machine) scan(c *command.Scan) holdfast.Outcome {
 	}
 
 	x.Author = e.cashierNumber(m.author)
-	m.linkScan(e, e.scans.Add(x), ticket)
+	slot := e.scans.Add(x)
+	m.linkScan(e, slot, ticket)
+	if late && !x.Out && !x.Earlier {
+		e.scans.Edit(slot).GivenUp = m.settleLateEntry(e, x.Ticket)
+	}
 	return holdfast.OK
 }
 
@@ -243,22 +277,27 @@ func (m *Machine) undoScan(c *command.UndoScan) holdfast.Outcome {
 		return holdfast.ScanNotFound
 	}
 
-	e.scans.Edit(slot).Undone = true
+	x := e.scans.Edit(slot)
+	x.Undone = true
+	if x.OfTicket != 0 {
+		m.noteResale(e, m.state.tickets.At(x.OfTicket).Seat)
+	}
 	return holdfast.OK
 }
 
 func (m *Machine) fillScanResult(c *command.Scan, outcome holdfast.Outcome) {
 	m.addScanToResult(c.Event, c.Scan, outcome)
-	if outcome != holdfast.OK || m.output.result.Scan != nil || m.event(c.Event) == nil {
+	e := m.liveEvent(c.Event)
+	unrecorded := outcome == holdfast.OK && m.output.result.Scan == nil || outcome == holdfast.ScansFull && c.OfflineMs == 0
+	if e == nil || !unrecorded {
 		return
 	}
-	// The scan has no record, so its ticket was unknown: see holdfast.UnknownScansMax.
-	v := holdfast.Scan{ID: c.Scan, Ticket: c.Ticket, Door: c.Door, Out: c.Out, At: holdfast.WallTime(m.state.wallMs),
-		Verdict: holdfast.ScanUnknown}
-	if c.Ticket.Event != 0 && c.Ticket.Event != c.Event {
-		v.Verdict = holdfast.ScanWrongEvent
+	// A refusal needs no record: see holdfast.UnknownScansMax and ScansPerTicketMax. An entry does, also if the ticket has
+	// become valid between the first try and this one.
+	if verdict, _ := m.verdictOf(e, c, m.state.wallMs); !verdict.Passes() {
+		m.output.result.Scan = &holdfast.Scan{ID: c.Scan, Ticket: c.Ticket, Door: c.Door, Out: c.Out,
+			At: holdfast.WallTime(m.state.wallMs), Verdict: verdict}
 	}
-	m.output.result.Scan = &v
 }
 
 func (m *Machine) fillUndoScanResult(c *command.UndoScan, outcome holdfast.Outcome) {
@@ -272,6 +311,9 @@ func (m *Machine) addScanToResult(event holdfast.EventID, id holdfast.ScanID, ou
 	}
 	if slot := m.findScan(e, id); slot != 0 {
 		v, _ := m.state.scanView(e, slot)
+		if order, _ := m.findScannedTicket(e, v.Ticket); v.Known {
+			v.InvoiceOpen = m.state.detailsOf(m.state.orders.At(order)).InvoiceOpen
+		}
 		m.output.result.Scan = &v
 	}
 }
@@ -280,8 +322,9 @@ func (m *Machine) addScanToResult(event holdfast.EventID, id holdfast.ScanID, ou
 func (s *state) scanView(e *event, slot uint32) (v holdfast.Scan, surplus bool) {
 	x := e.scans.At(slot)
 	v = holdfast.Scan{ID: x.ID, Ticket: x.Ticket, Door: x.door(), Out: x.Out, At: holdfast.WallTime(x.AtMs),
-		Author: e.cashier(x.Author), Verdict: x.Verdict, Offline: x.Offline, Undone: x.Undone}
-	surplus = x.Offline && !x.Out && !x.Undone && !x.Verdict.Passes()
+		Author: e.cashier(x.Author), Verdict: x.Verdict, Offline: x.Offline, Undone: x.Undone, Earlier: x.Earlier,
+		GivenUp: x.GivenUp}
+	surplus = x.Offline && !x.Out && !x.Undone && !x.Earlier && (!x.Verdict.Passes() || x.GivenUp)
 	v.Conflict = surplus
 	if x.OfTicket == 0 {
 		return v, surplus
@@ -290,7 +333,7 @@ func (s *state) scanView(e *event, slot uint32) (v holdfast.Scan, surplus bool) 
 	v.Known = true
 	v.Seat = t.Seat
 	v.Type = t.Type
-	if x.Verdict != holdfast.ScanAlreadyIn && !v.Admitted() {
+	if x.GivenUp || x.Verdict != holdfast.ScanAlreadyIn && !v.Admitted() {
 		return v, surplus
 	}
 	other, after := e.scansAround(t, slot)
@@ -363,10 +406,11 @@ func (sv *StateView) Attendance(id holdfast.EventID) (a holdfast.Attendance) {
 			if t.Extra {
 				continue
 			}
-			if s.ticketStatus(o, &details, index) == holdfast.TicketValid {
+			last, _ := e.scansAround(t, 0)
+			if last != nil || s.ticketStatus(o, &details, index) == holdfast.TicketValid {
 				a.Tickets++
 			}
-			if last, _ := e.scansAround(t, 0); last != nil {
+			if last != nil {
 				a.Arrived++
 				if !last.Out {
 					a.Inside++
@@ -376,7 +420,7 @@ func (sv *StateView) Attendance(id holdfast.EventID) (a holdfast.Attendance) {
 	}
 	doors := map[string]holdfast.DoorCount{}
 	for slot, x := range e.scans.All() {
-		if x.Undone {
+		if x.Undone || x.Earlier {
 			continue
 		}
 		v, surplus := s.scanView(e, slot)
@@ -449,7 +493,7 @@ func (x *scanRecord) write(f *frame.Writer) {
 	f.U16(x.Author)
 	f.U8(uint8(x.Ticket.Number))
 	f.U8(uint8(x.Verdict))
-	for _, flag := range [...]bool{x.Known, x.Out, x.Offline, x.Undone} {
+	for _, flag := range [...]bool{x.Known, x.Out, x.Offline, x.Undone, x.Earlier, x.GivenUp} {
 		f.Bool(flag)
 	}
 	f.U8(x.DoorBytes)
@@ -471,6 +515,8 @@ func (x *scanRecord) read(f *frame.Reader) {
 	x.Out = f.Bool()
 	x.Offline = f.Bool()
 	x.Undone = f.Bool()
+	x.Earlier = f.Bool()
+	x.GivenUp = f.Bool()
 	x.DoorBytes = f.U8()
 	if x.DoorBytes > holdfast.DoorBytesMax || x.Verdict == 0 ||
 		x.Verdict >= holdfast.ScanInvalid {
@@ -505,7 +551,7 @@ func (c *checker) checkScans() {
 			if c.findScan(e, x.ID) != slot || !isLinked || x.Known != (want != nil) {
 				c.require(false, RuleIndex, "%s is not found by its id, or by its ticket %s", x.ID, x.Ticket)
 			}
-			if x.AtMs > s.wallMs || x.Verdict.Passes() && (!x.Known || x.Out != (x.Verdict == holdfast.ScanGoodbye)) {
+			if x.AtMs > s.wallMs || x.GivenUp && !x.Known || x.Verdict.Passes() && (!x.Known || x.Out != (x.Verdict == holdfast.ScanGoodbye)) {
 				c.require(false, RuleEntersOnce, "%s is impossible: %+v", x.ID, *x)
 			}
 			if int(x.Author) > len(e.life.Cashiers) {

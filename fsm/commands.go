@@ -72,6 +72,7 @@ var handlers = byKind(
 	newHandler((*Machine).reportRefunds, nil),
 	newHandler((*Machine).markRefunded, (*Machine).fillMarkRefundedResult),
 	newHandler((*Machine).setRestoreEpoch, nil),
+	newHandler((*Machine).subscribe, nil),
 	newHandler((*Machine).putPerson, nil),
 	newHandler((*Machine).correctPerson, nil),
 	newHandler((*Machine).erasePerson, nil),

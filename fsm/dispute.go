@@ -49,10 +49,8 @@ func (m *Machine) dispute(c *command.Dispute) holdfast.Outcome {
 		m.recordChargeback(slot, c.Amount.AmountMinor)
 	}
 	if order := m.state.payments.At(slot).Order; order != 0 {
-		m.shareDispute(order)
-		if c.State == holdfast.DisputeOpened {
-			m.notify(order, holdfast.NotificationDisputed)
-		}
+		m.record(order, changeDisputed[c.State].of(0, c.Amount.AmountMinor))
+		m.shareDispute(order, changeDisputed[c.State])
 	}
 	m.enqueueRefund(slot)
 	m.requireBalance(slot)

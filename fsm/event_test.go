@@ -40,7 +40,6 @@ func TestPutEventCreatesAndUpdates(t *testing.T) {
 			spec.Tiers = spec.Tiers[:2]
 			spec.Sections[2].Tier = eventspec.TierOf(0)
 		},
-		"a tier renamed":                  func(spec *eventspec.Spec) { spec.Tiers[0].Name = "lead" },
 		"a section removed":               func(spec *eventspec.Spec) { spec.Sections = spec.Sections[:2] },
 		"a section renamed":               func(spec *eventspec.Spec) { spec.Sections[0].Name = "middle" },
 		"a section moved to another tier": func(spec *eventspec.Spec) { spec.Sections[0].Tier = eventspec.TierOf(1) },

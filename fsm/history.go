@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
-// This file keeps each order's history for customer support. No rule depends on it. The audit log cannot serve, because
+// This file keeps each order's history for customer support, and for offline scans that arrive late. The audit log cannot serve, because
 // it forgets, and knows only what staff do. The first sale and the scans have no records here: they are added to a read.
 
 // historyRecord is an entry of an order's history: see holdfast.HistoryEntry. Its size is 40 bytes.
@@ -28,8 +28,8 @@ func (x *historyRecord) isAboutMail() bool {
 	return x.Kind >= holdfast.HistoryMailRequested && x.Kind <= holdfast.HistoryFriendMailed
 }
 
-// addHistory adds a record to an order's history, with the time and the author. It does nothing if order is 0. A record
-// is no change of the order, so that the feed stays quiet when a mail goes out.
+// addHistory adds a record to an order's history, with the time and the author. It does nothing if order is 0. It is for
+// what changes nothing, such as a mail that goes out. A change goes through Machine.record.
 func (m *Machine) addHistory(order uint32, x historyRecord) {
 	if order == 0 {
 		return
@@ -79,22 +79,18 @@ func (s *state) historyOf(details *orderDetails) (all []*historyRecord) {
 	return all
 }
 
-// addEffectToHistory records that an effect is done, or that a mail has failed for good.
-func (m *Machine) addEffectToHistory(effect *effectRecord, done bool) {
+// addMailToHistory records that a mail was sent, or has failed for good. It ignores other effects.
+func (m *Machine) addMailToHistory(effect *effectRecord, sent bool) {
 	x := historyRecord{AmountMinor: effect.Amount, Tickets: effect.Tickets, Detail: uint8(effect.Reason)}
-	switch isMail := effect.Kind == holdfast.EffectReceipt; {
-	case isMail && !done:
-		x.Kind = holdfast.HistoryMailFailed
-	case isMail && effect.Offer.IsZero():
-		x.Kind = holdfast.HistoryMailSent
-	case isMail:
-		x.Kind = holdfast.HistoryFriendMailed
-	case done && effect.Kind == holdfast.EffectCapture:
-		x.Kind = holdfast.HistoryCaptured
-	case done && effect.Kind == holdfast.EffectRefund:
-		x.Kind = holdfast.HistoryRefundPaid
-	default:
+	switch {
+	case effect.Kind != holdfast.EffectReceipt:
 		return
+	case !sent:
+		x.Kind = holdfast.HistoryMailFailed
+	case effect.Offer.IsZero():
+		x.Kind = holdfast.HistoryMailSent
+	default:
+		x.Kind = holdfast.HistoryFriendMailed
 	}
 	m.addHistory(effect.Order, x)
 }

@@ -42,9 +42,11 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 
 	layout := e.units.Layout(old)
 	otherAccess := 0
+	var soldTiers [eventspec.TiersMax]bool
 	var soldTypes [eventspec.PriceTypesMax]bool
 	for unit := range holdfast.SeatIndex(e.units.Len()) {
 		if e.units.State(unit) == holdfast.Sold {
+			soldTiers[e.units.Tier(unit)] = true
 			soldTypes[e.units.PriceType(unit)] = true
 			if at, _ := layout.SeatLocation(unit); accessAt(old, at) != accessAt(next, at) {
 				otherAccess++
@@ -53,6 +55,15 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 	}
 	add(otherAccess > 0, "sections", 0,
 		"sold seats become, or stop being, wheelchair or companion seats: %d", otherAccess)
+	for i, t := range old.Tiers {
+		field := "tiers"
+		if t.Extra {
+			field = "extras"
+		}
+		if soldTiers[i] {
+			text(field, t.Name, next.Tiers[i].Name, 0)
+		}
+	}
 	for i, t := range old.Prices.Types {
 		after := &next.Prices.Types[i]
 		if soldTypes[i] && !t.Removed {

@@ -11,7 +11,7 @@ import (
 // ledger entry is the difference from before, so the two cannot disagree. docs/concepts/money.md has the rules in words.
 
 // entryRecord is an entry of an order's ledger. It is never changed or deleted. The first sale has no record, because
-// the order's tickets say all that it would. Its size is 136 bytes.
+// the order's tickets say all that it would.
 type entryRecord struct {
 	AtMs        int64 // wall clock
 	AmountMinor int64 // see holdfast.LedgerEntry
@@ -24,6 +24,7 @@ type entryRecord struct {
 	Receipt      uint32 // serial of its receipt or credit note: see receipt.go; 0: none
 	Kind         holdfast.LedgerEntryKind
 	OrderFee     bool
+	Rounding     [eventspec.TaxClasses]int16 // added to the tax at each rate, and taken from the net: see roundTax
 }
 
 // entriesMax limits an order's entry records. Beyond holdfast.LedgerEntriesMax, an order can still get one refund for
@@ -185,12 +186,10 @@ func (m *Machine) setValue(order uint32, v *orderValue) {
 }
 
 // book adds an entry to an order's ledger, and gives it a receipt or credit note if it moves money. It leaves out an
-// entry that changes no revenue if the ledger is full.
+// entry that changes no revenue if the ledger is full, except the payment of an invoice, which comes once.
 func (m *Machine) book(order uint32, entry entryRecord) {
-	m.addHistory(order, historyRecord{Kind: holdfast.HistoryBooked, Detail: uint8(entry.Kind),
-		AmountMinor: entry.AmountMinor, Tickets: entry.Tickets})
 	changesRevenue := entry.Tickets != 0 || entry.Kept != taxedSums{} || entry.Credit != taxedSums{}
-	if !changesRevenue && m.state.isLedgerFull(m.state.orders.At(order)) {
+	if !changesRevenue && entry.Kind != holdfast.LedgerInvoicePaid && m.state.isLedgerFull(m.state.orders.At(order)) {
 		return
 	}
 	details := m.editDetails(order)
@@ -198,9 +197,46 @@ func (m *Machine) book(order uint32, entry entryRecord) {
 	e := m.state.events[m.state.holds.At(o.Hold).Event]
 	if m.state.movesMoney(o, &details.Quote, &entry) {
 		entry.Receipt = m.state.nextReceipt(e)
+		m.state.roundTax(o, details, &entry)
 	}
 	m.state.appendEntry(details, entry)
 	m.state.indexEntry(&m.state.orderIndex, e, o, &details.Quote, &entry)
+}
+
+// sumsOf returns how an entry changes the revenue and its tax, at each rate.
+func (s *state) sumsOf(o *orderRecord, q *eventspec.Quote, entry *entryRecord) taxedSums {
+	lines, _ := s.sumLines(o, q, entry.Tickets, entry.OrderFee)
+	sums := lines.taxed
+	if entry.Kind != holdfast.LedgerSale {
+		sums = taxedSums{}.minus(sums)
+	}
+	for c, minor := range entry.Rounding {
+		sums[c].TaxMinor += int64(minor)
+	}
+	return sums.plus(entry.Kept).plus(entry.Credit)
+}
+
+// roundTax makes the tax of a credit note differ from its net times its rate by less than a whole unit of the
+// currency, as BR-S-09 of EN 16931 demands. A ticket's share of its order's tax can miss that in yen, but not in euros.
+// Where it can, it takes back what earlier credit
+// notes have rounded, so that an order which is refunded bit by bit usually ends with no tax.
+func (s *state) roundTax(o *orderRecord, details *orderDetails, entry *entryRecord) {
+	currency, _ := s.events[s.holds.At(o.Hold).Event].spec.Currency.Rule()
+	if entry.Kind == holdfast.LedgerSale || currency.Decimals > 0 {
+		return
+	}
+	q := &details.Quote
+	for c, sum := range s.sumsOf(o, q, entry) {
+		if sum == (taxedSum{}) {
+			continue
+		}
+		tax := sum.TaxMinor
+		for _, earlier := range s.entriesOf(details) {
+			tax -= int64(earlier.Rounding[c])
+		}
+		tax = q.Rates.FittingTax(eventspec.TaxClass(c), sum.Minor, tax)
+		entry.Rounding[c] = int16(tax - sum.TaxMinor)
+	}
 }
 
 // bookNote adds an entry that changes no revenue, such as the opening of a dispute. It does nothing if order is 0.
@@ -283,6 +319,9 @@ func (s *state) entryParts(o *orderRecord, q *eventspec.Quote, entry *entryRecor
 	}
 	for c, credit := range entry.Credit {
 		add(holdfast.PartCredit, q.Rates[c], credit.asDiscount(q))
+	}
+	for c, minor := range entry.Rounding {
+		add(holdfast.PartRounding, q.Rates[c], taxedSum{TaxMinor: int64(minor)}.asFees(q))
 	}
 	return parts
 }

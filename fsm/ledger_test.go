@@ -158,7 +158,7 @@ func TestKeptFeesKeepTheirTaxAndCanBeRefundedLater(t *testing.T) {
 	s.mustRefund(3600, ofSeats(order, 10))
 	f := s.figures()
 	equal(t, "total", f.Total,
-		view.Group{Sold: 2, Refunded: 1, OffSale: 1, RevenueMinor: 9000, FeesMinor: 2500, TaxMinor: 1500})
+		view.Group{Sold: 2, Refunded: 1, RevenueMinor: 9000, FeesMinor: 2500, TaxMinor: 1500})
 	equalAll(t, "other rows", f.Other,
 		view.Group{Name: "kept_fees", RevenueMinor: 1200, FeesMinor: 1000, TaxMinor: 200},
 		view.Group{Name: "order_fee", RevenueMinor: 600, FeesMinor: 500, TaxMinor: 100})
@@ -329,7 +329,7 @@ func TestFailedCaptureIsReversedAndPaidAgain(t *testing.T) {
 	s.mustRefund(600, goodwill(order, 600))
 	s.mustRefund(3600, ofSeats(order, 10))
 	s.must(holdfast.OK, &command.FailPayment{Hold: order.Hold(), Attempt: 1, Payment: "pi"})
-	equal(t, "total while unpaid", s.figures().Total, view.Group{Sold: 1, Refunded: 1, OffSale: 1, Unpaid: 2})
+	equal(t, "total while unpaid", s.figures().Total, view.Group{Sold: 1, Refunded: 1, Unpaid: 2})
 	equal(t, "status", s.orderOf(order).Tickets[0].Status, holdfast.TicketUnpaid)
 	s.must(holdfast.OrderNotPaid, goodwill(order, 1))
 	s.must(holdfast.OrderNotPaid, &command.Refund{Order: order, Reason: holdfast.RefundBuyer, ManualReference: "cash"})
@@ -411,7 +411,8 @@ func TestTicketStatusAndVersion(t *testing.T) {
 }
 
 func TestMessagesSayWhichTicketsWereRefunded(t *testing.T) {
-	s := newTaxedSale(t, func(spec *eventspec.Spec) { spec.Notify = true })
+	s := newTaxedSale(t, func(*eventspec.Spec) {})
+	s.must(holdfast.OK, &command.Subscribe{})
 	s.compareWithRestored()
 	order := s.paidOrder("pi", 0, 10, 11, 12)
 	want := func(text string) {
@@ -426,14 +427,14 @@ func TestMessagesSayWhichTicketsWereRefunded(t *testing.T) {
 	for _, seat := range []holdfast.SeatIndex{10, 0, 12} {
 		s.must(holdfast.OK, ofSeats(order, seat))
 	}
-	want("refund [2] 3600")
+	want("notify [2] 3600, refund [2] 3600, notify [1] 6000, notify [4] 3600") // granted, and not paid yet
 	want("receipt [2] 3600, notify [2] 3600, refund [1 4] 9600")
 	want("receipt [1 4] 9600, notify [1 4] 9600")
 	s.must(holdfast.OK, goodwill(order, 100))
-	want("refund [] 100")
+	want("notify [] 100, refund [] 100")
 	want("receipt [] 100, notify [] 100")
 	s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundOrganizer, ManualReference: "cash"})
-	want("receipt [3] 5400, notify [3] 5400")
+	want("notify [3] 5400, receipt [3] 5400, notify [3] 5400")
 }
 
 func TestRefundThatAChargebackPaysOnlyInPartKeepsItsTickets(t *testing.T) {
@@ -448,7 +449,7 @@ func TestRefundThatAChargebackPaysOnlyInPartKeepsItsTickets(t *testing.T) {
 		Result: holdfast.EffectFailed,
 		Amount: eur(0),
 	})
-	rest := s.m.Effects(1, 1)[0]
+	rest := s.m.Effects(1, 2)[1] // after the mail about the lost dispute
 	equal(t, "the new refund", fmt.Sprint(rest.Tickets, rest.Amount.AmountMinor), "[1] 4000")
 }
 
@@ -549,7 +550,7 @@ func TestCheckFindsEveryInjectedPriceFault(t *testing.T) {
 		{"lines of", func(m *Machine) { m.editDetails(1).Quote.OrderFeeMinor++ }},
 		{"negative part", func(m *Machine) { ticket(m).FeeTaxMinor = 1201 }},
 		{"other seats", func(m *Machine) { ticket(m).Seat = 5 }},
-		{"other seats", func(m *Machine) { m.editDetails(1).Returned = 0b10 }},
+		{"other seats", func(m *Machine) { m.editDetails(1).Returned = 0b11 }},
 		{"are refunded", func(m *Machine) { m.editDetails(1).Refunded |= 0b100 }},
 		{"are refunded", func(m *Machine) { m.editDetails(1).RefundUnsent = 0b01 }},
 		{"are stored", func(m *Machine) { m.state.tickets.Add(ticketRecord{}) }},

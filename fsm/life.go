@@ -48,10 +48,15 @@ type eventLife struct {
 	// The organizer's own words in the mails about the latest postponement, and about the cancellation.
 	PostponementText string `cbor:"24,keyasint,omitzero"`
 	CancellationText string `cbor:"25,keyasint,omitzero"`
+
+	// CancelledMs is the wall clock of the cancellation, and EmptiedMs that of the latest postponement which sent the
+	// guests home. Offline scans from before are judged by them.
+	CancelledMs int64 `cbor:"26,keyasint,omitzero"`
+	EmptiedMs   int64 `cbor:"27,keyasint,omitzero"`
 }
 
 // lifeBytesMax limits an encoded eventLife. A remembered seat has up to four names.
-const lifeBytesMax = keptOffMax*(4*holdfast.NameBytesMax+32) + cashiersMax*(command.AuthorBytesMax+2) +
+const lifeBytesMax = keptOffMax*(4*holdfast.LabelBytesMax+32) + cashiersMax*(command.AuthorBytesMax+2) +
 	letterheadsMax*letterheadBytesMax + dateMovesMax*dateMoveBytesMax + wordsBytesMax + mailedBytesMax + 1<<20
 
 func (l *eventLife) write(f *frame.Writer) {

@@ -271,9 +271,9 @@ func TestAReturnAfterAPostponementLeavesOutUsedTickets(t *testing.T) {
 	s := newCheckout(t, dated)
 	both := s.paidOrder("pi_1", 10, 11)
 	single := s.paidOrder("pi_2", 0)
+	s.must(holdfast.OK, postponeTo(9*day, 8*day))
 	s.scan(holdfast.ScanWelcome, command.Scan{Ticket: s.codeOf(both, 1), Door: "North"})
 	mistake := s.scan(holdfast.ScanWelcome, command.Scan{Ticket: s.codeOf(single, 1), Door: "North"})
-	s.must(holdfast.OK, postponeTo(9*day, 8*day))
 	s.must(holdfast.OK, &command.ReturnOrder{Order: both})
 	equalAll(t, "statuses", []holdfast.TicketStatus{s.ticketNow(both, 1).Status, s.ticketNow(both, 2).Status},
 		holdfast.TicketValid, holdfast.TicketRefunded)

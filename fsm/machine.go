@@ -46,6 +46,7 @@ package fsm
 
 import (
 	"cmp"
+
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/pictures"
@@ -199,9 +200,10 @@ func (c *orderCounts) increment(buyerSlot uint32) {
 // unmetSelection is a waitlist request that the free units could not satisfy. Requests for as many or more seats in the
 // same section and tier would fail too, so offerUnits skips them.
 type unmetSelection struct {
-	section holdfast.SectionIndex
-	tier    holdfast.TierIndex
-	count   uint8
+	section    holdfast.SectionIndex
+	tier       holdfast.TierIndex
+	count      uint8
+	wheelchair bool
 }
 
 // StateView is a read-only view of a machine's state at one log index. It is created in microseconds, because it shares

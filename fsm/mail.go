@@ -8,33 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file adds mails and webhooks to the outbox.
-
-// notify adds the messages about an order to the outbox: a mail to the buyer, if their address is known, and a webhook
-// call to the organizer, if the event has Spec.Notify set. Friends who hold its tickets get a mail too.
-func (m *Machine) notify(order uint32, reason holdfast.NotificationReason) {
-	m.notifyAbout(order, reason, 0, 0)
-	m.mailHolders(order, reason, ^ticketSet(0))
-}
-
-// notifyAbout is like notify, for messages that are about some of the order's tickets or about an amount. It mails only
-// the buyer.
-func (m *Machine) notifyAbout(order uint32, reason holdfast.NotificationReason, tickets ticketSet, amount int64) {
-	m.orderChanged(order)
-	if o := m.state.orders.At(order); m.hasAddress(o) {
-		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: order, Event: m.state.holds.At(o.Hold).Event,
-			Reason: reason, State: holdfast.EffectPending, Tickets: tickets, Amount: amount})
-	}
-	m.callWebhook(order, reason, tickets, amount)
-}
-
-// callWebhook is the organizer's part of notifyAbout.
-func (m *Machine) callWebhook(order uint32, reason holdfast.NotificationReason, tickets ticketSet, amount int64) {
-	if e := m.state.events[m.state.holds.At(m.state.orders.At(order).Hold).Event]; e.spec.Notify {
-		m.addEffect(effectRecord{Kind: holdfast.EffectNotify, Order: order, Event: e.index, Reason: reason,
-			State: holdfast.EffectPending, Tickets: tickets, Amount: amount})
-	}
-}
+// This file mails an order again, and changes its address.
 
 // hasAddress reports whether an order's buyer has given an email address.
 func (m *Machine) hasAddress(o *orderRecord) bool {
@@ -55,30 +29,10 @@ func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 	}
 
 	if c.MailHash != (holdfast.MailHash{}) && c.MailHash != m.state.detailsOf(o).MailHash {
-		m.addHistory(order, historyRecord{Kind: holdfast.HistoryAddressChanged})
-		o = m.state.orders.At(order)
-	}
-	if c.MailHash != (holdfast.MailHash{}) {
-		corrected := m.hasAddress(o) && m.state.detailsOf(o).MailHash != c.MailHash
-		m.setMailHash(order, c.MailHash)
-		details := m.editDetails(order)
-		if corrected && details.TicketVersion < math.MaxUint16 {
-			details.TicketVersion++
-			m.reissueTickets(order)
-		}
-		if corrected {
-			m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: order, Event: e.index,
-				Reason: holdfast.NotificationAddressChanged, State: holdfast.EffectPending})
-		}
+		m.changeBuyersAddress(e, order, c.MailHash)
 	}
 	m.addHistory(order, historyRecord{Kind: holdfast.HistoryMailRequested})
-	reason := mailReasons[o.State]
-	switch {
-	case e.spec.Status == eventspec.StatusCancelled:
-		reason = holdfast.NotificationEventCancelled
-	case o.Payment != 0 && m.state.payments.At(o.Payment).Dispute == holdfast.DisputeOpened:
-		reason = holdfast.NotificationDisputed
-	}
+	reason := m.state.reasonToMailAgain(e, m.state.orders.At(order))
 	m.addEffect(effectRecord{
 		Kind:   holdfast.EffectReceipt,
 		Order:  order,
@@ -87,6 +41,37 @@ func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 		State:  holdfast.EffectPending,
 	})
 	return holdfast.OK
+}
+
+// changeBuyersAddress gives an order another address. If it had one, its links and codes end, and that address is told.
+func (m *Machine) changeBuyersAddress(e *event, order uint32, mail holdfast.MailHash) {
+	corrected := m.hasAddress(m.state.orders.At(order))
+	m.setMailHash(order, mail)
+	var reissued ticketSet
+	if details := m.editDetails(order); corrected && details.TicketVersion < math.MaxUint16 {
+		details.TicketVersion++
+		reissued = m.reissueTickets(order)
+	}
+	m.record(order, changeAddress.of(reissued, 0))
+	if corrected {
+		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: order, Event: e.index,
+			Reason: holdfast.NotificationAddressChanged, State: holdfast.EffectPending})
+	}
+}
+
+// reasonToMailAgain returns the mail that describes an order as it is now.
+func (s *state) reasonToMailAgain(e *event, o *orderRecord) holdfast.NotificationReason {
+	switch {
+	case e.spec.Status == eventspec.StatusCancelled:
+		return holdfast.NotificationEventCancelled
+	case o.Payment != 0 && s.payments.At(o.Payment).Dispute == holdfast.DisputeLost:
+		return holdfast.NotificationDisputeLost
+	case s.isDisputed(o):
+		return holdfast.NotificationDisputed
+	case o.State == holdfast.OrderPaid && s.detailsOf(o).InvoiceOpen:
+		return holdfast.NotificationInvoiced
+	}
+	return mailReasons[o.State]
 }
 
 // mailReasons maps each order state to the email that is sent for it.

@@ -17,9 +17,9 @@ func TestMailsDoNotDependOnPaymentRules(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newSale(t, func(spec *eventspec.Spec) {
 				spec.PaymentRules = rules
-				spec.Notify = true
 				spec.Tiers[0].PriceMinor = 0
 			})
+			s.must(holdfast.OK, &command.Subscribe{})
 			next := holdfast.EffectID(1)
 			added := func(want ...string) {
 				t.Helper()
@@ -51,9 +51,9 @@ func TestMailsDoNotDependOnPaymentRules(t *testing.T) {
 
 			s.must(holdfast.OrderWithoutMail, &command.MailOrder{Order: anonymous})
 			s.must(holdfast.OK, &command.MailOrder{Order: anonymous, MailHash: holdfast.MailHash{3}})
-			added("receipt paid")
+			added("notify address_changed", "receipt paid")
 			s.must(holdfast.OK, &command.MailOrder{Order: free, MailHash: holdfast.MailHash{4}})
-			added("receipt address_changed", "receipt paid")
+			added("notify address_changed", "receipt address_changed", "receipt paid")
 			s.must(holdfast.OK, &command.ReseatOrder{
 				Order: free,
 				From:  []holdfast.SeatIndex{1},

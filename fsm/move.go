@@ -103,6 +103,7 @@ func (m *Machine) extractEvent(e *event, to holdfast.ShardID, audit auditlog.Log
 	m.state = old.withoutEvents()
 	m.state.audit = old.audit
 	m.state.moves = old.moves
+	m.state.subscribers = old.subscribers
 	m.state.cold = old.cold
 	m.state.orderIndex = old.orderIndex
 	m.state.shows = old.shows
@@ -186,6 +187,7 @@ func (m *Machine) adoptEvent(from *Machine, id holdfast.EventID) {
 	// Such a change can add effects, for example if the event has ended. They need this shard's ids and restore epoch.
 	from.state.wallMs = m.state.wallMs
 	from.state.restoreEpoch = m.state.restoreEpoch
+	from.state.subscribers = m.state.subscribers
 	from.state.lastEffectID = m.state.lastEffectID
 	from.state.orderIndex.LastChange = m.state.orderIndex.LastChange
 	from.changeBeforeEntry = m.state.orderIndex.LastChange

@@ -212,7 +212,7 @@ func TestMoveKnowsEveryFieldOfTheState(t *testing.T) {
 	known := strings.Fields(`
 		index clock wallMs restoreEpoch pausedAfterRestore lastEffectID commandOutcomes endedHolds moves cold buyerSweepCursor paymentSweepCursor effectSweepCursor
 		pictures events holds orders orderDetails tickets entries transfers history buyers waitlist payments effects promos accessCodes persons manualRefunds chunks
-		requestOutcomes audit clusterVersion shows paymentLists effectLists orderIndex`)
+		requestOutcomes audit clusterVersion shows paymentLists effectLists orderIndex subscribers`)
 	for field := range reflect.TypeFor[state]().Fields() {
 		if !slices.Contains(known, field.Name) {
 			t.Errorf("state.%s is new: copy it in takeEvents or withoutEvents, then list it here", field.Name)

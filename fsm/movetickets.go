@@ -128,10 +128,8 @@ func (m *Machine) moveTickets(c *command.MoveTickets) holdfast.Outcome {
 	}
 	m.link(newOrder, payer, paid)
 
-	m.addHistory(order, historyRecord{Kind: holdfast.HistoryMovedOut, Tickets: moved})
-	m.addHistory(newOrder, historyRecord{Kind: holdfast.HistoryMovedIn, Tickets: 1<<len(c.Tickets) - 1})
-	m.callWebhook(order, holdfast.NotificationDateChanged, moved, 0)
-	m.notify(newOrder, holdfast.NotificationDateChanged)
+	m.record(order, changeMovedOut.of(moved, 0))
+	m.record(newOrder, changeMovedIn.of(1<<len(c.Tickets)-1, 0))
 	return holdfast.OK
 }
 
@@ -208,7 +206,7 @@ func (m *Machine) giveOrderTo(e *event, slot uint32, buyer holdfast.BuyerID) {
 func (m *Machine) voidMovedTickets(order uint32, tickets ticketSet, returnSeats bool) {
 	plan := m.state.planRefund(order, tickets, 0, false)
 	slot := m.state.orders.At(order).Hold
-	m.applyRefund(&plan, "")
+	m.applyRefund(&plan, false)
 	if returnSeats {
 		m.returnSeats(slot, tickets)
 	}
@@ -217,14 +215,17 @@ func (m *Machine) voidMovedTickets(order uint32, tickets ticketSet, returnSeats 
 
 // shareDispute suspends the tickets that an order has paid for on other dates while its payment is disputed, and makes
 // them valid again afterwards.
-func (m *Machine) shareDispute(payer uint32) {
+func (m *Machine) shareDispute(payer uint32, kind changeKind) {
 	o := m.state.orders.At(payer)
 	h := m.state.holds.At(o.Hold)
 	links, _ := m.state.events[h.Event].movesOf(h.ID.Order())
 	for _, link := range links {
 		slot := m.findHold(link.Other.Hold())
 		invariant.Require(slot != 0, "an order with moved tickets is not in memory")
-		m.editDetails(m.state.holds.At(slot).Order).PayerDisputed = m.state.isDisputed(m.state.orders.At(payer))
+		order := m.state.holds.At(slot).Order
+		m.editDetails(order).PayerDisputed = m.state.isDisputed(m.state.orders.At(payer))
+		m.record(order, kind.withoutMail().of(0, 0)) // the payer's buyer has the mail
+		m.mailHolders(order, kind.topic, ^ticketSet(0))
 	}
 }
 

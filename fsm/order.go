@@ -35,6 +35,7 @@ func (m *Machine) markUnpaid(payment uint32) {
 	m.requireBalance(payment)
 	value := m.state.valueOf(m.state.orders.At(order))
 	m.book(order, m.state.newEntry(holdfast.LedgerCaptureFailed, p.Quote.TotalMinor, &value, &orderValue{}))
+	failed := changeCaptureFailed.of(value.open, p.Quote.TotalMinor)
 	details := m.editDetails(order)
 	details.Kept = taxedSums{}
 	details.RefundUnsent = 0
@@ -45,6 +46,8 @@ func (m *Machine) markUnpaid(payment uint32) {
 		o.State = holdfast.OrderRefunded
 		m.removePromoUse(payment)
 		m.noteResalesOf(order)
+		failed.changeKind = failed.withoutMail()
+		m.record(order, failed)
 		return
 	}
 	o.State = holdfast.OrderUnpaid
@@ -57,7 +60,7 @@ func (m *Machine) markUnpaid(payment uint32) {
 		p.CountsPromo = false
 		o.CountsPromo = true
 	}
-	m.notify(order, holdfast.NotificationUnpaid)
+	m.record(order, failed)
 }
 
 // cancelUnpaidOrder cancels an order whose capture failed and whose buyer did not pay again in time. Its seats go back
@@ -68,11 +71,15 @@ func (m *Machine) cancelUnpaidOrder(slot uint32) {
 	m.holdTimers.Remove(slot)
 	m.state.holds.Edit(slot).Deadline = 0
 	m.cancelOrder(slot)
+	m.record(h.Order, changeCancelled.of(0, 0))
 }
 
 // cancelOrder ends an order that was never paid, and whose ledger has no revenue left. slot is that of its hold.
 func (m *Machine) cancelOrder(slot uint32) {
 	h := *m.state.holds.At(slot)
+	e := m.state.events[h.Event]
+	_, inside := m.state.usedTickets(m.state.orders.At(h.Order))
+	inside &^= m.state.detailsOf(m.state.orders.At(h.Order)).Returned
 	m.returnSeats(slot, m.state.allTickets(m.state.orders.At(h.Order)))
 	o := m.state.orders.Edit(h.Order)
 	details := m.editDetails(h.Order)
@@ -82,7 +89,11 @@ func (m *Machine) cancelOrder(slot uint32) {
 		o.CountsPromo = false
 		m.decrementPromo(h.Event, details.Promo)
 	}
-	m.notify(h.Order, holdfast.NotificationCancelled)
+	for index, t := range m.state.ticketsOf(o) {
+		if inside.has(index) {
+			m.keepSeatOfGuest(e, t.Seat)
+		}
+	}
 }
 
 // returnSeats puts the seats of some of an order's tickets back on sale, unless that was done before. slot is that of

@@ -77,10 +77,9 @@ func (m *Machine) editPayment(slot uint32) *paymentRecord {
 }
 
 // personChanged counts a change of a hold's personal data as a change of its order, if it has one.
-func (m *Machine) personChanged(hold holdfast.HoldID, how holdfast.HistoryKind) {
+func (m *Machine) personChanged(hold holdfast.HoldID, kind changeKind) {
 	if slot := m.findHold(hold); slot != 0 && m.state.holds.At(slot).State == holdfast.HoldSold {
-		m.orderChanged(m.state.holds.At(slot).Order)
-		m.addHistory(m.state.holds.At(slot).Order, historyRecord{Kind: how})
+		m.record(m.state.holds.At(slot).Order, kind.of(0, 0))
 	}
 }
 

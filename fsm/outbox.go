@@ -230,7 +230,7 @@ func (m *Machine) deadLetter(slot uint32) {
 	if effect.Payment == 0 {
 		effect.DeadlineMs = m.state.wallMs
 	}
-	m.addEffectToHistory(effect, false)
+	m.addMailToHistory(effect, false)
 	m.scheduleEffect(slot)
 }
 

@@ -48,7 +48,6 @@ func newRandomQueuePayments(t testing.TB, seed uint64) (*shard, *randomQueuePaym
 		spec.PaymentRules.FeePerOrderMinor = 150
 		spec.PaymentRules.TaxBps = 700
 		spec.PaymentRules.KeepFees = true
-		spec.Notify = true
 		spec.PaymentRules.AllowInvoices = seed%2 == 0
 		spec.PaymentRules.Promos = []eventspec.Promo{
 			{Code: holdfast.PromoCode{1}, Bps: 10_000, UsesMax: 3},
@@ -63,6 +62,7 @@ func newRandomQueuePayments(t testing.TB, seed uint64) (*shard, *randomQueuePaym
 			OfferMs:   7000,
 		}
 	})
+	s.must(holdfast.OK, &command.Subscribe{})
 	q := &queue{shard: s}
 	q.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 	q.join(1)

@@ -279,7 +279,6 @@ func runRandomPayments(t testing.TB, seed uint64, entries int) *shard {
 		spec.PaymentRules.FeePerOrderMinor = 150
 		spec.PaymentRules.TaxBps = 700
 		spec.PaymentRules.KeepFees = true
-		spec.Notify = true
 		spec.PaymentRules.AllowInvoices = seed%2 == 0
 		spec.PaymentRules.FeePerUnitMinor = 99
 		spec.PaymentRules.FeeBps = 333
@@ -289,6 +288,7 @@ func runRandomPayments(t testing.TB, seed uint64, entries int) *shard {
 			{Code: holdfast.PromoCode{2}, AmountMinor: 777, UsesMax: 5},
 		}
 	})
+	s.must(holdfast.OK, &command.Subscribe{})
 	r := &randomPayments{Rand: rand.New(rand.NewPCG(seed, 5))}
 	for range entries {
 		s.entry([]uint32{0, 3, 500, 500}[r.IntN(4)], r.command(s), r.command(s))

@@ -84,8 +84,8 @@ func newSituation(t *testing.T, payment, stands string) *situation {
 		spec.HoldRules = eventspec.HoldRules{HoldTTLMs: 2000, PayWindowMs: 2000, CoolDownMs: 1}
 		spec.PaymentRules.AutoCaptureWindowMs = 2000
 		spec.PaymentRules.PayAgainMs = 2000
-		spec.Notify = true
 	})
+	s.must(holdfast.OK, &command.Subscribe{})
 	x := &situation{shard: s, hold: s.hold(1, 1), attempt: 1}
 	payment, atOnce := strings.CutSuffix(payment, " at once")
 	if payment == "none" {

@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // This file has the read-only queries about money: price quotes, payments, effects, and the ledger of an event.
@@ -16,7 +17,12 @@ import (
 func (m *Machine) Quote(
 	event holdfast.EventID, hold holdfast.HoldID, code holdfast.PromoCode,
 ) (holdfast.Quote, holdfast.Outcome) {
-	e, slot, o := m.findCommandHold(event, hold)
+	return m.quoteView(event, query.QuoteRequest{Hold: hold, Promo: code})
+}
+
+func (m *Machine) quoteView(event holdfast.EventID, q query.QuoteRequest) (holdfast.Quote, holdfast.Outcome) {
+	code := q.Promo
+	e, slot, o := m.findCommandHold(event, q.Hold)
 	if o != holdfast.OK {
 		return holdfast.Quote{}, o
 	}
@@ -33,7 +39,7 @@ func (m *Machine) Quote(
 			return holdfast.Quote{}, holdfast.PromoUsedUp
 		}
 	}
-	quote := m.quote(e, h, promo)
+	quote := m.quoteOfSale(e, h, promo, q.WithoutFees)
 	tickets, orderFee, sum := m.state.billView(h, quote)
 	view := holdfast.Quote{
 		Tickets:   tickets,
@@ -386,6 +392,7 @@ func (s *state) manualRefundsOf(order uint32) (views []holdfast.ManualRefund) {
 			views = append(views, holdfast.ManualRefund{
 				At:          holdfast.WallTime(r.AtMs),
 				AmountMinor: r.AmountMinor,
+				Way:         r.Way,
 				Author:      r.Author,
 				Reference:   r.Reference,
 			})

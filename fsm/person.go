@@ -25,7 +25,7 @@ func (m *Machine) putPerson(c *command.PutPerson) holdfast.Outcome {
 	}
 
 	m.setPerson(c.Hold, c.Ciphertext)
-	m.personChanged(c.Hold, holdfast.HistoryDetailsChanged)
+	m.personChanged(c.Hold, changeDetails)
 	return holdfast.OK
 }
 
@@ -36,7 +36,7 @@ func (m *Machine) correctPerson(c *command.CorrectPerson) holdfast.Outcome {
 	}
 
 	m.setPerson(c.Order.Hold(), c.Ciphertext)
-	m.personChanged(c.Order.Hold(), holdfast.HistoryDetailsChanged)
+	m.personChanged(c.Order.Hold(), changeDetails)
 	return holdfast.OK
 }
 
@@ -69,8 +69,8 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 	latePayment := m.findLateCapture(c.Hold)
 	if slot != 0 || c.Hold.IsTransfer() && c.Hold.Event() == e.id ||
 		latePayment != 0 && m.state.payments.At(latePayment).Event == e.index {
-		if m.findPerson(c.Hold) != 0 {
-			m.personChanged(c.Hold, holdfast.HistoryErased)
+		if m.findPerson(c.Hold) != 0 || m.isOrderWithAddress(slot) {
+			m.personChanged(c.Hold, changeErased)
 		}
 		m.deletePerson(c.Hold)
 	}
@@ -80,6 +80,11 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 		m.eraseFriendsHash(holdfast.TransferID(c.Hold))
 	}
 	return holdfast.OK
+}
+
+// isOrderWithAddress takes the slot of a hold, or 0.
+func (m *Machine) isOrderWithAddress(slot uint32) bool {
+	return slot != 0 && m.state.holds.At(slot).Order != 0 && m.hasAddress(m.state.orders.At(m.state.holds.At(slot).Order))
 }
 
 // eraseBuyersHash erases the hash of the address of an order's buyer. It is the same in all events of the organization, so

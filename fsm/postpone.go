@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -13,6 +14,9 @@ import (
 
 // postponementsMax limits the earlier postponements whose deadlines for returns are still running.
 const postponementsMax = 32
+
+// delayMsMax is the longest wait for the new doors during which the guests who are inside are taken to stay.
+const delayMsMax = 6 * 3_600_000
 
 // A postponement says which orders were bought for an earlier date, and until when they can be returned.
 type postponement struct {
@@ -71,6 +75,9 @@ func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Out
 		m.startOrderSweep(e, holdfast.NotificationPostponed, latest.OrdersEnd)
 	}
 	e.life.Postponements = append(earlier, latest)
+	if !corrects && cmp.Or(c.Doors.UnixMs, c.Starts.UnixMs)-now > delayMsMax {
+		m.emptyHouse(e)
+	}
 	m.setSpec(e, &next)
 	m.announce(e)
 	return holdfast.OK

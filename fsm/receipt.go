@@ -40,7 +40,7 @@ const (
 	// can add more. Beyond letterheadsMax, the last one stays in use.
 	letterheadsEditable = 200
 	letterheadsMax      = 400
-	letterheadBytesMax  = 8 << 10
+	letterheadBytesMax  = 32 << 10
 )
 
 func letterheadOf(spec *eventspec.Spec) letterhead {
@@ -176,6 +176,11 @@ func (s *state) receiptView(o *orderRecord, q *eventspec.Quote, ledger []*entryR
 			line.Count = 1
 		case holdfast.PartOrderFee:
 			line.Name = sold.FeeName
+		case holdfast.PartRounding: // it comes last, and goes into the first line of its rate
+			if i := slices.IndexFunc(r.Lines, func(l holdfast.ReceiptLine) bool { return l.TaxBps == part.TaxBps }); i >= 0 {
+				line.Kind = r.Lines[i].Kind
+				line.Name = r.Lines[i].Name
+			}
 		}
 		add(line)
 		add(holdfast.ReceiptLine{Kind: holdfast.PartOrderFee, Name: sold.FeeName, Taxed: fees})

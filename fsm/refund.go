@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"math/bits"
 	"strings"
 
@@ -11,26 +12,53 @@ import (
 
 // This file implements refunds.
 
-// refund records a refund of tickets or of an amount. If c.ReturnSeats is set, the seats go back on sale immediately,
-// without waiting for the money to reach the buyer.
+// refund records a refund of tickets or of an amount. Their seats go back on sale at once, without waiting for the money
+// to reach the buyer, or else are blocked.
 func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
-	plan, outcome := m.checkRefund(c)
+	claim, outcome := m.claimRefund(c)
 	if outcome != holdfast.OK {
 		return outcome
 	}
+	payer, _ := m.payerOf(claim.named, 0)
+	plan, outcome := m.checkClaim(c, &claim, payer)
+	if outcome != holdfast.OK {
+		return outcome
+	}
+	if claim.used != 0 && !c.EvenIfUsed {
+		return holdfast.TicketUsed
+	}
 
-	reference := manualReference(c, m.state.orders.At(plan.order))
-	m.applyRefund(&plan, reference)
-	if reference != "" && (!c.NoTickets || c.Amount.AmountMinor == 0) {
+	toBlock := claim.inside
+	if !c.ReturnSeats {
+		toBlock = claim.selected
+	}
+	toBlock &^= m.state.detailsOf(m.state.orders.At(claim.named)).Returned
+	paidOut := payoutOf(c, m.state.orders.At(plan.order))
+	m.applyRefund(&plan, paidOut.isManual())
+	if paidOut.isManual() && claim.settlesDue(c, payer) {
 		m.settleManualRefundDue(&plan)
 	}
-	if reference != "" && plan.owed > 0 {
-		m.recordManualRefund(&plan, reference)
+	if paidOut.isManual() && plan.owed > 0 {
+		m.recordManualRefund(&plan, paidOut)
 	} else {
 		m.notifyOfRefundWithoutMoney(&plan)
 	}
-	m.finishRefund(&plan, c.ReturnSeats)
+	m.finishRefund(&plan, !c.NoTickets)
+	for index, t := range m.state.ticketsOf(m.state.orders.At(claim.named)) {
+		if toBlock.has(index) {
+			m.transitionUnit(m.event(c.Event), t.Seat, holdfast.Free, holdfast.Blocked, 0)
+		}
+	}
 	return holdfast.OK
+}
+
+// settlesDue reports whether a manual refund also pays out what the organizer still owes the payer, as after a
+// cancellation. A refund of chosen tickets does not, nor one of tickets that have left the payer's date.
+func (claim *RefundClaim) settlesDue(c *command.Refund, payer uint32) bool {
+	if c.NoTickets {
+		return c.Amount.AmountMinor == 0
+	}
+	return len(c.Seats) == 0 && (claim.named == payer || claim.selected == 0)
 }
 
 // finishRefund updates the orders of a refund that is recorded, and puts the seats back on sale if returnSeats is set.
@@ -44,20 +72,28 @@ func (m *Machine) finishRefund(plan *refundPlan, returnSeats bool) {
 	m.updateRefundedOrder(slot)
 }
 
-// manualReference returns the reference under which the organizer pays out a refund directly, or "" if it does not.
-// Money that was taken at the counter always goes back there.
-func manualReference(c *command.Refund, o *orderRecord) string {
-	if c.ManualReference == "" && o.Kind.AtCounter() {
-		return o.Kind.String()
+// A payout says how staff pay out a refund themselves. It is zero if the provider makes the refund.
+type payout struct {
+	way       holdfast.PaymentWay
+	reference string
+}
+
+func (p payout) isManual() bool { return p.way != 0 }
+
+// payoutOf returns the payout of a refund. Money that was taken at the counter always goes back by hand.
+func payoutOf(c *command.Refund, o *orderRecord) payout {
+	if !c.IsManual() && !o.Kind.AtCounter() {
+		return payout{}
 	}
-	return c.ManualReference
+	way := cmp.Or(c.Way, o.Kind.UsualWay())
+	return payout{way, cmp.Or(c.ManualReference, way.String())}
 }
 
 // A refundPlan is a refund that is computed, but not yet recorded.
 type refundPlan struct {
 	order    uint32      // slot in state.orders of the order that has the money
 	named    uint32      // slot of the order that the command names; it differs if its tickets came from another date
-	selected ticketSet   // the tickets of that order; may include refunded ones whose seats are to be returned
+	selected ticketSet   // the tickets of that order
 	tickets  ticketSet   // the tickets to refund
 	owed     int64       // what the buyer gets
 	kept     int64       // what the organizer keeps of the tickets
@@ -65,30 +101,20 @@ type refundPlan struct {
 	entry    entryRecord // what the ledger gets; its Kind is 0 if nothing is to be booked
 }
 
-// checkRefund computes a refund, or returns why it is refused. It changes nothing.
-func (m *Machine) checkRefund(c *command.Refund) (plan refundPlan, _ holdfast.Outcome) {
-	claim, outcome := m.claimRefund(c)
-	if outcome != holdfast.OK {
-		return plan, outcome
-	}
-	payer, _ := m.payerOf(claim.named, 0)
-	return m.checkClaim(c, &claim, payer)
-}
-
 // RefundClaim is what a refund asks of the order that has paid. That order is of another date if the tickets have moved.
 type RefundClaim struct {
 	Event holdfast.EventID // of the order that has paid
 
-	payer    holdfast.OrderID
-	named    uint32    // slot of the order that the command names
-	selected ticketSet // of that order
-	own      ticketSet // those of selected that are neither refunded nor moved on
-	paid     ticketSet // selected, as the payer numbers them
-	inOrder  bool      // the order has the seats that the command names
-	keepFees bool
+	payer                  holdfast.OrderID
+	named                  uint32    // slot of the order that the command names
+	selected               ticketSet // of that order
+	used, inside, passedOn ticketSet // parts of selected: see holdfast.RefundPreview
+	paid                   ticketSet // selected, as the payer numbers them
+	inOrder                bool      // the order has the seats that the command names
+	keepFees               bool
 }
 
-// claimRefund is the part of checkRefund that needs only the date of the command.
+// claimRefund is the part of the checks of a refund that needs only the date of the command.
 func (m *Machine) claimRefund(c *command.Refund) (claim RefundClaim, _ holdfast.Outcome) {
 	e, slot, outcome := m.findOrder(c.Event, c.Order)
 	if amount := c.Amount.AmountMinor; e != nil && amount != 0 {
@@ -103,9 +129,12 @@ func (m *Machine) claimRefund(c *command.Refund) (claim RefundClaim, _ holdfast.
 		keepFees: c.Reason == holdfast.RefundBuyer && e.paymentRules.KeepFees}
 	o := m.state.orders.At(claim.named)
 	if !c.NoTickets {
-		claim.selected, claim.inOrder = m.state.selectTickets(o, c.Seats, c.ReturnSeats)
+		claim.selected, claim.inOrder = m.state.selectTickets(o, c.Seats)
 	}
-	claim.own = claim.selected & m.state.ownTickets(o)
+	used, inside := m.state.usedTickets(o)
+	claim.used = claim.selected & used
+	claim.inside = claim.selected & inside
+	claim.passedOn = claim.selected & m.state.passedOn(new(m.state.detailsOf(o)))
 	claim.payer, claim.paid = m.state.paidIn(o, claim.selected)
 	if o.Kind == holdfast.SoldByMove {
 		claim.Event = m.state.linkToPayer(o).Event
@@ -113,11 +142,11 @@ func (m *Machine) claimRefund(c *command.Refund) (claim RefundClaim, _ holdfast.
 	return claim, holdfast.OK
 }
 
-// checkClaim is the part of checkRefund that needs only the date of the order that has paid, which is in the slot payer.
+// checkClaim computes a refund, or returns why it is refused. It needs only the date of the order that has paid, which is in the slot payer.
 func (m *Machine) checkClaim(c *command.Refund, claim *RefundClaim, payer uint32) (plan refundPlan, _ holdfast.Outcome) {
 	amount := c.Amount.AmountMinor
 	o := m.state.orders.At(payer)
-	manual := manualReference(c, o) != ""
+	manual := payoutOf(c, o).isManual()
 	details := m.state.detailsOf(o)
 	switch {
 	case o.State == holdfast.OrderCancelled, o.State == holdfast.OrderUnpaid && (manual || amount != 0),
@@ -125,9 +154,7 @@ func (m *Machine) checkClaim(c *command.Refund, claim *RefundClaim, payer uint32
 		return plan, holdfast.OrderNotPaid
 	case o.Payment != 0 && m.state.payments.At(o.Payment).Dispute == holdfast.DisputeOpened:
 		return plan, holdfast.OrderDisputed
-	// Refuse a manual refund of individual seats if the event was cancelled: the amount that the organizer owes is then
-	// stored as one sum for the whole order.
-	case !claim.inOrder, manual && len(c.Seats) > 0 && details.ManualRefundDue > 0:
+	case !claim.inOrder:
 		return plan, holdfast.SeatNotInOrder
 	case amount > details.RemainingMinor+details.Kept.minor():
 		return plan, holdfast.RefundTooLarge
@@ -140,8 +167,11 @@ func (m *Machine) checkClaim(c *command.Refund, claim *RefundClaim, payer uint32
 	return plan, holdfast.OK
 }
 
+// nothingBack is the amount of a refund for which the buyer gets nothing.
+const nothingBack = -1
+
 // planRefund computes a refund of the selected tickets, of which it skips those that are refunded already. If amount is
-// not 0, the buyer gets that, and it must not exceed what the order is worth. docs/concepts/money.md has the rules in words.
+// not 0, the buyer gets that, and it must not exceed what the order is worth. It may be nothingBack. docs/concepts/money.md has the rules in words.
 func (s *state) planRefund(order uint32, selected ticketSet, amount int64, keepFees bool) refundPlan {
 	o := s.orders.At(order)
 	before := s.valueOf(o)
@@ -156,13 +186,13 @@ func (s *state) planRefund(order uint32, selected ticketSet, amount int64, keepF
 	}
 
 	var kept taxedSums
-	plan.owed = amount
+	plan.owed = max(amount, 0)
 	switch {
 	case amount >= value && amount != 0:
 		excess := amount - value
 		after.takeRemaining(excess - after.takeKept(excess))
 	case amount != 0:
-		kept = lines.taxed.part(value-amount, &before.quote)
+		kept = lines.taxed.part(value-plan.owed, &before.quote)
 	case !keepFees:
 		plan.owed = value
 	case fees.minor() <= value:
@@ -177,9 +207,9 @@ func (s *state) planRefund(order uint32, selected ticketSet, amount int64, keepF
 	return plan
 }
 
-// applyRefund marks the plan's tickets as refunded and books the refund. Unless the organizer has paid it directly, as
-// a manual reference says, the order's payment then owes the money.
-func (m *Machine) applyRefund(plan *refundPlan, manualReference string) {
+// applyRefund marks the plan's tickets as refunded and books the refund. Unless the organizer has paid it directly,
+// the order's payment then owes the money.
+func (m *Machine) applyRefund(plan *refundPlan, manual bool) {
 	m.setValue(plan.order, &plan.after)
 	m.endResales(plan.order, plan.tickets)
 	if plan.entry.Kind != 0 {
@@ -193,7 +223,10 @@ func (m *Machine) applyRefund(plan *refundPlan, manualReference string) {
 		m.mailHolders(plan.order, holdfast.NotificationRefunded, plan.tickets)
 	}
 	details.Refunded |= plan.tickets
-	if o.Payment != 0 && plan.owed > 0 && manualReference == "" {
+	if plan.entry.Kind != 0 || plan.tickets != 0 {
+		m.record(plan.order, changeRefundGranted.of(plan.tickets, plan.owed))
+	}
+	if o.Payment != 0 && plan.owed > 0 && !manual {
 		m.editPayment(o.Payment).Owed += plan.owed
 		details.RefundUnsent |= plan.tickets
 	}
@@ -203,7 +236,7 @@ func (m *Machine) applyRefund(plan *refundPlan, manualReference string) {
 // as free or invoiced ones. Other refunds are notified when their money has gone back.
 func (m *Machine) notifyOfRefundWithoutMoney(plan *refundPlan) {
 	if plan.entry.Kind != 0 && plan.tickets != 0 && (plan.owed == 0 || m.state.orders.At(plan.order).Payment == 0) {
-		m.notifyAbout(plan.order, holdfast.NotificationRefunded, plan.tickets, 0)
+		m.record(plan.order, changeRefundUnneeded.of(plan.tickets, 0))
 	}
 }
 
@@ -216,7 +249,7 @@ func (m *Machine) refundInFull(named uint32, tickets ticketSet, returnSeats bool
 	plan.named = named
 	plan.selected = tickets
 	wasPaid := !m.state.detailsOf(m.state.orders.At(order)).InvoiceOpen
-	m.applyRefund(&plan, "")
+	m.applyRefund(&plan, false)
 	o := *m.state.orders.At(order)
 	details := m.editDetails(order)
 	if o.Payment == 0 && plan.owed > 0 && wasPaid {
@@ -253,7 +286,10 @@ func (m *Machine) PreviewClaim(c *command.Refund, claim *RefundClaim) holdfast.R
 	}
 	return holdfast.RefundPreview{
 		Entry:     m.state.entryView(m.state.orders.At(plan.order), &plan.after.quote, &plan.entry),
-		Tickets:   claim.own.numbers(),
+		Tickets:   claim.selected.numbers(),
+		Used:      claim.used.numbers(),
+		Inside:    claim.inside.numbers(),
+		PassedOn:  claim.passedOn.numbers(),
 		KeptMinor: plan.kept,
 		Currency:  e.spec.Currency,
 	}
@@ -361,6 +397,7 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 	} else if difference > 0 {
 		m.editPayment(slot).Refunded += difference
 		m.deductFromPayment(slot, holdfast.LedgerProviderRefund, difference)
+		m.record(p.Order, changeProviderRefund.of(0, difference))
 	}
 	m.requireBalance(slot)
 	return holdfast.OK
@@ -407,6 +444,7 @@ func (m *Machine) reopenRefund(payment uint32, amount int64, code string) {
 	m.setPaymentState(payment, holdfast.PaymentCaptured)
 	m.addFailedRefund(payment, stillOwed, code)
 	m.bookNote(p.Order, holdfast.LedgerRefundFailed, stillOwed)
+	m.record(p.Order, changeRefundFailed.of(0, stillOwed))
 }
 
 // addFailedRefund adds a refund to the outbox as dead-lettered, that is, failed and waiting for an operator. This
@@ -430,14 +468,16 @@ func (m *Machine) addFailedRefund(payment uint32, amount int64, code string) {
 	}
 }
 
-func (m *Machine) addManualRefund(payment uint32, amount int64, reference string) {
-	m.storeManualRefund(manualRefund{Payment: payment, AmountMinor: amount, Reference: strings.Clone(reference)})
+func (m *Machine) addManualRefund(payment uint32, amount int64, how payout) {
+	m.storeManualRefund(manualRefund{Payment: payment, AmountMinor: amount}, how)
 	m.editPayment(payment).ManuallyRefunded += amount
 }
 
 // storeManualRefund stores a manual refund with the current time and author.
-func (m *Machine) storeManualRefund(r manualRefund) {
+func (m *Machine) storeManualRefund(r manualRefund, how payout) {
 	s := &m.state
+	r.Way = how.way
+	r.Reference = strings.Clone(how.reference)
 	r.AtMs = s.wallMs
 	r.Author = m.author
 	s.manualRefunds = append(s.manualRefunds, r)
@@ -456,15 +496,15 @@ func (m *Machine) settleManualRefundDue(plan *refundPlan) {
 }
 
 // recordManualRefund records that the organizer paid a refund outside the provider.
-func (m *Machine) recordManualRefund(plan *refundPlan, reference string) {
+func (m *Machine) recordManualRefund(plan *refundPlan, how payout) {
 	if payment := m.state.orders.At(plan.order).Payment; payment != 0 {
-		m.addManualRefund(payment, plan.owed, reference)
+		m.addManualRefund(payment, plan.owed, how)
 		m.editPayment(payment).Refunded += plan.owed
 	} else {
-		m.storeManualRefund(manualRefund{Order: plan.order, AmountMinor: plan.owed, Reference: strings.Clone(reference)})
+		m.storeManualRefund(manualRefund{Order: plan.order, AmountMinor: plan.owed}, how)
 		m.editDetails(plan.order).ManuallyRefunded += plan.owed
 	}
-	m.notifyAbout(plan.order, holdfast.NotificationRefunded, plan.tickets, plan.owed)
+	m.record(plan.order, changeRefundPaid.of(plan.tickets, plan.owed))
 }
 
 // unrefundedUnits returns the number of units that are not refunded, including those that moved to another date.

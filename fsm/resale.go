@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/invariant"
 )
 
 // This file returns single tickets for resale. The seat is free at once, and is sold like any other: to the waitlist
@@ -21,9 +22,26 @@ type resaleSeat struct {
 
 // returnTicket puts a ticket's seat back on sale, without a refund yet.
 func (m *Machine) returnTicket(c *command.ReturnTicket) holdfast.Outcome {
-	t, outcome := m.findNamedTicket(c.Event, c.Order, c.Ticket)
+	t, outcome := m.checkReturn(c)
 	if outcome != holdfast.OK || t.details.ForResale.has(t.index) {
 		return outcome
+	}
+
+	m.withdrawOffers(t.order, 1<<t.index)
+	m.returnSeats(m.state.orders.At(t.order).Hold, 1<<t.index)
+	m.editDetails(t.order).ForResale |= 1 << t.index
+	ticket := m.state.tickets.Edit(t.slot)
+	ticket.Returns++
+	m.resales[resaleSeat{t.e.index, ticket.Seat}] = t.order
+	m.record(t.order, changeReturned.of(1<<t.index, 0))
+	return holdfast.OK
+}
+
+// checkReturn returns OK if the ticket can be returned, or is returned already. It changes nothing.
+func (m *Machine) checkReturn(c *command.ReturnTicket) (namedTicket, holdfast.Outcome) {
+	t, outcome := m.findNamedTicket(c.Event, c.Order, c.Ticket)
+	if outcome != holdfast.OK || t.details.ForResale.has(t.index) {
+		return t, outcome
 	}
 	o := m.state.orders.At(t.order)
 	ticket := m.state.tickets.At(t.slot)
@@ -32,25 +50,39 @@ func (m *Machine) returnTicket(c *command.ReturnTicket) holdfast.Outcome {
 		o.Kind == holdfast.SoldByMove,
 		o.Payment == 0 && t.details.RemainingMinor+t.details.Kept.minor() > 0, // the provider could not refund it
 		m.state.passedOn(&t.details).has(t.index), ticket.Returns >= holdfast.ReturnsPerTicketMax:
-		return holdfast.ReturnNotAllowed
+		return t, holdfast.ReturnNotAllowed
 	case ticket.Version != c.Version:
-		return holdfast.TicketChanged
+		return t, holdfast.TicketChanged
 	}
-	if outcome := m.checkUsable(&t); outcome != holdfast.OK {
-		return outcome
+	switch outcome := m.checkUsable(&t); {
+	case outcome != holdfast.OK:
+		return t, outcome
+	case o.State != holdfast.OrderPaid:
+		return t, holdfast.ReturnTooEarly
+	case !m.canBeSoldAgain(&t):
+		return t, holdfast.ReturnUnsellable
 	}
-	if o.State != holdfast.OrderPaid {
-		return holdfast.ReturnTooEarly
-	}
+	return t, holdfast.OK
+}
 
-	m.withdrawOffers(t.order, 1<<t.index)
-	m.returnSeats(o.Hold, 1<<t.index)
-	m.editDetails(t.order).ForResale |= 1 << t.index
-	m.state.tickets.Edit(t.slot).Returns++
-	m.resales[resaleSeat{t.e.index, ticket.Seat}] = t.order
-	m.addHistory(t.order, historyRecord{Kind: holdfast.HistoryReturned, Tickets: 1 << t.index})
-	m.notifyAbout(t.order, holdfast.NotificationReturned, 1<<t.index, 0)
-	return holdfast.OK
+// canBeSoldAgain reports whether a buyer without a code could get the seat of a ticket.
+func (m *Machine) canBeSoldAgain(t *namedTicket) bool {
+	units := &t.e.units
+	seat := m.state.tickets.At(t.slot).Seat
+	// An earlier return of the seat is still open if its guest had entered: see refundResales.
+	if m.resales[resaleSeat{t.e.index, seat}] != 0 || !t.e.spec.SellsToEveryone(units.SpecAllocation(seat), m.state.wallMs) {
+		return false
+	}
+	if units.Access(seat) != eventspec.CompanionSeat || t.e.spec.Accessible.Allocation == holdfast.Public {
+		return true
+	}
+	// A companion's seat is sold only with a wheelchair space, so that must be returned first.
+	for index, other := range m.state.ticketsOf(m.state.orders.At(t.order)) {
+		if t.details.ForResale.has(index) && units.Access(other.Seat) == eventspec.WheelchairSpace {
+			return true
+		}
+	}
+	return units.IsReleased(seat)
 }
 
 // withdrawReturn gives a returned ticket its seat again. The event's deadline does not apply, so that a ticket that
@@ -67,7 +99,6 @@ func (m *Machine) withdrawReturn(c *command.WithdrawReturn) holdfast.Outcome {
 	}
 	o := m.state.orders.At(t.order)
 	ticket := *m.state.tickets.At(t.slot)
-	hold := o.Hold
 	buyer := m.state.holds.At(o.Hold).Buyer
 	switch {
 	case (t.details.Refunded | t.details.Moved).has(t.index):
@@ -80,6 +111,15 @@ func (m *Machine) withdrawReturn(c *command.WithdrawReturn) holdfast.Outcome {
 		return holdfast.SeatTaken
 	}
 
+	m.takeBackReturn(&t)
+	return holdfast.OK
+}
+
+// takeBackReturn makes a returned ticket valid again. Its seat must be free.
+func (m *Machine) takeBackReturn(t *namedTicket) {
+	ticket := *m.state.tickets.At(t.slot)
+	hold := m.state.orders.At(t.order).Hold
+	buyer := m.state.holds.At(hold).Buyer
 	m.endResales(t.order, 1<<t.index)
 	details := m.editDetails(t.order)
 	details.Returned &^= 1 << t.index
@@ -98,9 +138,7 @@ func (m *Machine) withdrawReturn(c *command.WithdrawReturn) holdfast.Outcome {
 	if !ticket.Extra {
 		m.state.buyers.Edit(buyer).Tickets++
 	}
-	m.addHistory(t.order, historyRecord{Kind: holdfast.HistoryReturnWithdrawn, Tickets: 1 << t.index})
-	m.notifyAbout(t.order, holdfast.NotificationReturnWithdrawn, 1<<t.index, 0)
-	return holdfast.OK
+	m.record(t.order, changeReturnWithdrawn.of(1<<t.index, 0))
 }
 
 // endResales forgets that these tickets wait for a buyer.
@@ -150,7 +188,8 @@ func (m *Machine) noteResalesOf(order uint32) {
 }
 
 // refundResales refunds the returned tickets whose seats the last command has sold or blocked. It runs between commands,
-// when all records are consistent. If the old payment is disputed, the money waits for the bank's decision.
+// when all records are consistent. If the old payment is disputed, the money waits for the bank's decision. A ticket
+// that turns out to have entered is left to staff.
 func (m *Machine) refundResales() {
 	due := m.resalesDue
 	slices.SortFunc(due, func(a, b resaleSeat) int {
@@ -164,18 +203,50 @@ func (m *Machine) refundResales() {
 			continue
 		}
 		o := m.state.orders.At(order)
-		forResale := m.state.detailsOf(o).ForResale
-		ticket := ticketSet(0)
-		for index, t := range m.state.ticketsOf(o) {
-			if forResale.has(index) && t.Seat == key.seat {
-				ticket = 1 << index
-			}
+		index, t := m.state.ticketAt(o, key.seat, m.state.detailsOf(o).ForResale)
+		if e.wasUsed(t) {
+			continue
 		}
-		plan := m.state.planRefund(order, ticket, 0, e.paymentRules.KeepFees)
-		m.applyRefund(&plan, "")
+		plan := m.state.planResale(e, order, index, t)
+		m.applyRefund(&plan, false)
 		m.notifyOfRefundWithoutMoney(&plan)
 		m.updateRefundedOrder(o.Hold)
 	}
+}
+
+// ticketAt returns the ticket with this seat among some tickets of an order. There must be one.
+func (s *state) ticketAt(o *orderRecord, seat holdfast.SeatIndex, among ticketSet) (int, *ticketRecord) {
+	for index, t := range s.ticketsOf(o) {
+		if among.has(index) && t.Seat == seat {
+			return index, t
+		}
+	}
+	invariant.Fail("an order lacks the ticket for seat %d", seat)
+	return 0, nil
+}
+
+// planResale computes the refund of a returned ticket whose seat is sold or blocked. It is at most what the next buyer has
+// paid for the seat. If the organizer has taken the seat instead, to block it, give it away or move someone to it, the
+// refund is not lowered.
+func (s *state) planResale(e *event, order uint32, index int, t *ticketRecord) refundPlan {
+	plan := s.planRefund(order, 1<<index, 0, e.paymentRules.KeepFees)
+	if e.units.State(t.Seat) != holdfast.Sold {
+		return plan
+	}
+	next := s.orders.At(s.holds.At(e.units.Owner(t.Seat)).Order)
+	details := s.detailsOf(next)
+	_, sold := s.ticketAt(next, t.Seat, ^details.Returned)
+	if sold.Reseated || next.Kind == holdfast.SoldComplimentary || next.Kind == holdfast.SoldByMove {
+		return plan
+	}
+	earned := details.Quote.AmountsOf(sold.Line).Total()
+	if plan.after.open == 0 { // the fee per order goes back too
+		earned += details.Quote.AmountsOf(details.Quote.OrderFee()).Total()
+	}
+	if plan.owed > earned {
+		return s.planRefund(order, 1<<index, cmp.Or(earned, nothingBack), false)
+	}
+	return plan
 }
 
 // indexResales recomputes Machine.resales.

@@ -25,7 +25,7 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 		return outcome
 	}
 	h := *m.state.holds.At(slot)
-	tickets, inOrder := m.state.selectTickets(m.state.orders.At(h.Order), c.From, false)
+	tickets, inOrder := m.state.selectTickets(m.state.orders.At(h.Order), c.From)
 	if !inOrder || tickets&m.state.detailsOf(m.state.orders.At(h.Order)).ForResale != 0 {
 		return holdfast.SeatNotInOrder
 	}
@@ -53,9 +53,7 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 		m.transitionUnit(e, unit, holdfast.Held, holdfast.Sold, slot)
 	}
 	m.state.holds.Edit(slot).TermsVersion = 0
-	moved := m.reseatTickets(h.Order, tickets, c.From, c.To)
-	m.notifyAbout(h.Order, holdfast.NotificationMoved, moved, 0)
-	m.mailHolders(h.Order, holdfast.NotificationMoved, moved)
+	m.record(h.Order, m.reseatTickets(h.Order, tickets, c.From, c.To))
 	return holdfast.OK
 }
 

@@ -55,7 +55,7 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 		m.state.payments.At(payment).Captured == 0
 	promo := e.discountOf(c)
 	promoValid := promo != nil || c.Promo == (holdfast.PromoCode{})
-	total := m.saleTotal(e, h, payment, promo)
+	total := m.saleTotal(e, h, payment, c)
 	due := total
 	if c.SaleKind == holdfast.SoldWithoutCharge {
 		due = 0
@@ -99,14 +99,22 @@ func (e *event) discountOf(c *command.Sell) *eventspec.Promo {
 
 // saleTotal returns the total price of a hold. If there is a payment attempt, that is the price fixed when the attempt
 // began. Otherwise it is computed with the event's current fees and tax.
-func (m *Machine) saleTotal(e *event, h *holdRecord, payment uint32, promo *eventspec.Promo) int64 {
+func (m *Machine) saleTotal(e *event, h *holdRecord, payment uint32, c *command.Sell) int64 {
 	switch {
 	case payment != 0:
 		return m.state.payments.At(payment).Quote.TotalMinor
-	case e.paymentRules.Enabled(), promo != nil:
-		return m.quote(e, h, promo).TotalMinor
+	case e.paymentRules.Enabled(), e.discountOf(c) != nil:
+		return m.quoteOfSale(e, h, e.discountOf(c), c.WithoutFees).TotalMinor
 	}
 	return h.Amount
+}
+
+// quoteOfSale is quote for a sale at which staff may leave out the fees.
+func (m *Machine) quoteOfSale(e *event, h *holdRecord, promo *eventspec.Promo, withoutFees bool) eventspec.Quote {
+	if withoutFees && h.State != holdfast.HoldSold {
+		return e.paymentRules.WithoutFees().Quote(e.basketOf(h), promo)
+	}
+	return m.quote(e, h, promo)
 }
 
 // sellPaid turns a hold into an order once its payment is authorised or, for methods that charge immediately, captured.
@@ -115,6 +123,7 @@ func (m *Machine) sellPaid(e *event, slot, payment uint32, ref string) {
 	p := m.state.payments.At(payment)
 	order := m.makeOrder(e, slot, orderRecord{Kind: holdfast.SoldByPayment}, detailsFromPayment(p), ref)
 	m.attachPaymentToOrder(order, payment)
+	m.record(order, changeSold.of(0, 0))
 }
 
 // replacePayment attaches another payment to an order whose capture failed.
@@ -137,6 +146,7 @@ func (m *Machine) replacePayment(e *event, slot, payment uint32, ref string) {
 	value := m.state.valueOf(o)
 	m.book(order, m.state.newEntry(holdfast.LedgerSale, value.remaining, &orderValue{}, &value))
 	m.attachPaymentToOrder(order, payment)
+	m.record(order, changePaidAgain.of(value.open, value.remaining))
 }
 
 // attachPaymentToOrder links an order and its payment, and enqueues the capture if the money is not captured yet.
@@ -154,7 +164,6 @@ func (m *Machine) attachPaymentToOrder(order, payment uint32) {
 		m.state.orders.Edit(order).State = holdfast.OrderCapturing
 		m.enqueueEffect(payment, holdfast.EffectCapture, false)
 	}
-	m.notify(order, holdfast.NotificationPaid)
 	m.requireBalance(payment)
 }
 
@@ -173,7 +182,7 @@ func (m *Machine) markPaid(order uint32) {
 func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.Sell) {
 	h := *m.state.holds.At(slot)
 	o := orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}
-	details := orderDetails{Quote: m.quote(e, &h, e.discountOf(c)), Promo: c.Promo, MailHash: c.MailHash}
+	details := orderDetails{Quote: m.quoteOfSale(e, &h, e.discountOf(c), c.WithoutFees), Promo: c.Promo, MailHash: c.MailHash}
 	if c.SaleKind.ByStaff() {
 		details.Cashier = e.cashierNumber(m.author)
 		details.InvoiceOpen = c.InvoiceOpen && details.Quote.TotalMinor > 0
@@ -193,7 +202,11 @@ func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.
 		o.CountsPromo = true
 	}
 	order := m.makeOrder(e, slot, o, details, c.Payment)
-	m.notify(order, holdfast.NotificationPaid)
+	kind := changeSold
+	if details.InvoiceOpen {
+		kind = changeInvoiced
+	}
+	m.record(order, kind.of(0, 0))
 }
 
 func detailsFromPayment(p *paymentRecord) orderDetails {

@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"cmp"
+
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
@@ -118,7 +120,7 @@ func (m *Machine) fillAckEffectResult(c *command.AckEffect, _ holdfast.Outcome) 
 func (m *Machine) completeEffect(slot uint32) {
 	effect := *m.state.effects.At(slot)
 	m.dropEffect(slot)
-	m.addEffectToHistory(&effect, true)
+	m.addMailToHistory(&effect, true)
 	if effect.Payment == 0 {
 		return
 	}
@@ -128,6 +130,7 @@ func (m *Machine) completeEffect(slot uint32) {
 		p.Captured = effect.Amount
 		m.setPaymentState(effect.Payment, holdfast.PaymentCaptured)
 		m.markPaid(p.Order)
+		m.record(p.Order, changeCaptured.of(0, effect.Amount))
 		m.enqueueRefund(effect.Payment)
 	case holdfast.EffectVoid:
 		wasAbandoned := p.State == holdfast.PaymentVoidPending
@@ -139,9 +142,7 @@ func (m *Machine) completeEffect(slot uint32) {
 	case holdfast.EffectRefund:
 		p.Owed = p.Owed - effect.Amount
 		p.Refunded = p.Refunded + effect.Amount
-		if p.Order != 0 {
-			m.notifyAbout(p.Order, holdfast.NotificationRefunded, effect.Tickets, effect.Amount)
-		}
+		m.record(p.Order, changeRefundPaid.of(effect.Tickets, effect.Amount))
 		m.enqueueRefund(effect.Payment)
 		m.closeReturnedPayment(effect.Payment)
 	}
@@ -173,6 +174,7 @@ func (m *Machine) failEffect(slot uint32, c *command.AckEffect) {
 	default:
 		if effect.Kind == holdfast.EffectRefund && effect.State != holdfast.EffectDeadLettered {
 			m.bookNote(effect.Order, holdfast.LedgerRefundFailed, effect.Amount)
+			m.record(effect.Order, changeRefundFailed.of(0, effect.Amount))
 		}
 		m.recordTry(slot, c.ErrorCode)
 		m.deadLetter(slot)
@@ -238,7 +240,7 @@ func (m *Machine) retryEffect(c *command.RetryEffect) holdfast.Outcome {
 
 	m.requeueEffect(slot)
 	if effect := *m.state.effects.At(slot); effect.Kind == holdfast.EffectRefund {
-		m.addHistory(effect.Order, historyRecord{Kind: holdfast.HistoryRefundRetried, AmountMinor: effect.Amount})
+		m.record(effect.Order, changeRefundRetried.of(0, effect.Amount))
 	}
 	return holdfast.OK
 }
@@ -266,7 +268,7 @@ func (m *Machine) markRefunded(c *command.MarkRefunded) holdfast.Outcome {
 		return holdfast.RefundPending
 	}
 
-	m.addManualRefund(effect.Payment, effect.Amount, c.Reference)
+	m.addManualRefund(effect.Payment, effect.Amount, payout{cmp.Or(c.Way, holdfast.ByTransfer), c.Reference})
 	m.completeEffect(slot)
 	return holdfast.OK
 }

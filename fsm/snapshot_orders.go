@@ -130,6 +130,8 @@ func (s *state) writeDetails(d *orderDetails, f *frame.Writer) {
 	f.U16(d.TicketVersion)
 	f.U16(d.Cashier)
 	f.Bool(d.InvoiceOpen)
+	f.U8(uint8(d.InvoiceWay))
+	f.U16(d.InvoiceCashier)
 	f.Bool(d.PayerDisputed)
 	f.U32(uint32(d.EntryCount))
 	for _, entry := range s.entriesOf(d) {
@@ -152,6 +154,8 @@ func (s *state) readDetails(f *frame.Reader) (d orderDetails) {
 	d.TicketVersion = f.U16()
 	d.Cashier = f.U16()
 	d.InvoiceOpen = f.Bool()
+	d.InvoiceWay = holdfast.PaymentWay(f.U8())
+	d.InvoiceCashier = f.U16()
 	d.PayerDisputed = f.Bool()
 	for range f.Count("ledger entries", entriesMax) {
 		var entry entryRecord
@@ -174,6 +178,7 @@ func (t *ticketRecord) write(f *frame.Writer) {
 	f.U8(uint8(t.Tier))
 	f.U8(uint8(t.Type))
 	f.Bool(t.Extra)
+	f.Bool(t.Reseated)
 	f.U64(uint64(t.PriceMinor))
 	onlyPrice := t.Line == eventspec.Line{PriceMinor: t.PriceMinor}
 	f.Bool(onlyPrice)
@@ -191,6 +196,7 @@ func (t *ticketRecord) read(f *frame.Reader) (more bool) {
 	t.Tier = holdfast.TierIndex(f.U8())
 	t.Type = holdfast.PriceTypeIndex(f.U8())
 	t.Extra = f.Bool()
+	t.Reseated = f.Bool()
 	t.PriceMinor = int64(f.U64())
 	if onlyPrice := f.Bool(); !onlyPrice {
 		readAmounts(f, &t.DiscountMinor, &t.FeeMinor, &t.TaxMinor, &t.FeeTaxMinor)
@@ -210,6 +216,9 @@ func (x *entryRecord) write(f *frame.Writer) {
 	f.U64(uint64(x.Tickets))
 	f.U8(uint8(x.Kind))
 	f.Bool(x.OrderFee)
+	for _, minor := range x.Rounding {
+		f.U16(uint16(minor))
+	}
 }
 
 func (x *entryRecord) read(f *frame.Reader) {
@@ -220,6 +229,9 @@ func (x *entryRecord) read(f *frame.Reader) {
 	x.Tickets = ticketSet(f.U64())
 	x.Kind = holdfast.LedgerEntryKind(f.U8())
 	x.OrderFee = f.Bool()
+	for c := range x.Rounding {
+		x.Rounding[c] = int16(f.U16())
+	}
 	if x.Kind < holdfast.LedgerSale || x.Kind > holdfast.LedgerInvoiceCancelled {
 		f.Fail("a ledger entry of the unknown kind %d", x.Kind)
 	}

@@ -159,6 +159,7 @@ func (r *waitlistEntry) write(f *frame.Writer) {
 	f.U16(uint16(r.Section))
 	f.U8(uint8(r.Tier))
 	f.U8(r.Count)
+	f.Bool(r.Wheelchair)
 	f.Bytes(r.Offer[:])
 }
 
@@ -289,6 +290,7 @@ func (r *waitlistEntry) read(f *frame.Reader) {
 	r.Section = holdfast.SectionIndex(f.U16())
 	r.Tier = holdfast.TierIndex(f.U8())
 	r.Count = f.U8()
+	r.Wheelchair = f.Bool()
 	r.Offer = f.ID()
 	if !r.Offer.IsZero() && !r.Offer.IsMailedOffer() {
 		f.Fail("%s is not the id of an offer", r.Offer)

@@ -14,7 +14,7 @@ import (
 
 const (
 	snapshotMagic  = "holdfast snapshot\n"
-	snapshotFormat = 4
+	snapshotFormat = 5
 )
 
 // These numbers identify the parts of a snapshot. They are stored on disk: never change them, only add new ones.
@@ -164,6 +164,10 @@ func (s *state) writePayments(f *frame.Writer) {
 	f.U64(uint64(s.lastEffectID))
 	f.U32(s.paymentSweepCursor)
 	f.U32(s.effectSweepCursor)
+	f.U32(uint32(len(s.subscribers)))
+	for _, name := range s.subscribers {
+		f.Text(name)
+	}
 	f.Begin(partManualRefunds)
 	f.U32(uint32(len(s.manualRefunds)))
 	for i := range s.manualRefunds {
@@ -183,6 +187,13 @@ func (s *state) readPayments(f *frame.Reader) {
 	s.lastEffectID = holdfast.EffectID(f.U64())
 	s.paymentSweepCursor = f.U32()
 	s.effectSweepCursor = f.U32()
+	for i := range f.Count("subscribers", subscribersMax) {
+		s.subscribers = append(s.subscribers, f.Text(holdfast.NameBytesMax))
+		if i > 0 && s.subscribers[i-1] >= s.subscribers[i] {
+			f.Fail("the subscribers are out of order")
+			return
+		}
+	}
 	f.Begin(partManualRefunds)
 	for range f.Count("manual refunds", math.MaxInt32) {
 		var r manualRefund
@@ -445,6 +456,7 @@ func (r *manualRefund) write(f *frame.Writer) {
 	f.U32(r.Order)
 	f.U64(uint64(r.AtMs))
 	f.U64(uint64(r.AmountMinor))
+	f.U8(uint8(r.Way))
 	f.U8(uint8(len(r.Author)))
 	f.U8(uint8(len(r.Reference)))
 	f.Long([]byte(r.Author))
@@ -456,6 +468,10 @@ func (r *manualRefund) read(f *frame.Reader) {
 	r.Order = f.U32()
 	r.AtMs = int64(f.U64())
 	r.AmountMinor = int64(f.U64())
+	r.Way = holdfast.PaymentWay(f.U8())
+	if r.Way < holdfast.InCash || r.Way > holdfast.ByTransfer {
+		f.Fail("a refund in the unknown way %d", r.Way)
+	}
 	author := int(f.U8())
 	reference := int(f.U8())
 	r.Author = string(f.Long(author))

@@ -65,6 +65,8 @@ type state struct {
 	manualRefunds []manualRefund
 	chunks        container.Slab[chunkRecord] // data of variable length, such as personal data
 	lastEffectID  holdfast.EffectID
+	// subscribers has the organizations with webhooks, sorted; "" is the operator. It is replaced, never changed.
+	subscribers []string
 
 	paymentLists, effectLists container.Lists // one list for each event; derived, see byevent.go
 
@@ -208,10 +210,12 @@ type orderDetails struct {
 	PayerDisputed bool // the order came from a move, and the payment for its tickets is disputed
 
 	// The last fields are used only by orders without a payment record, such as invoiced ones.
-	Cashier          uint16 // who sold the order: see event.cashierNumber
-	InvoiceOpen      bool   // the buyer has yet to pay RemainingMinor and Kept
-	ManuallyRefunded int64  // what the organizer has refunded directly, for example by bank transfer
-	ManualRefundDue  int64  // what the organizer still has to refund because the event was cancelled
+	Cashier          uint16              // who sold the order: see event.cashierNumber
+	InvoiceOpen      bool                // the buyer has yet to pay RemainingMinor and Kept
+	InvoiceWay       holdfast.PaymentWay // how an invoice that was open was paid; 0 until then
+	InvoiceCashier   uint16              // who recorded that
+	ManuallyRefunded int64               // what the organizer has refunded directly, for example by bank transfer
+	ManualRefundDue  int64               // what the organizer still has to refund because the event was cancelled
 }
 
 // ref returns the provider's id of the order's payment, or the reference of its invoice.
@@ -397,14 +401,15 @@ type movingAverage uint32
 
 // waitlistEntry is a buyer's request for Count seats in a section and tier, should any become free.
 type waitlistEntry struct {
-	Buyer    uint32                 // the buyer's slot in state.buyers
-	Position holdfast.QueuePosition // the buyer's position in the queue, by which the waitlist is sorted
-	Arrival  uint32                 // breaks ties between entries with the same position
-	Event    uint16                 // index in state.events
-	Section  holdfast.SectionIndex  // may be AnySection
-	Tier     holdfast.TierIndex     // may be AnyTier
-	Count    uint8
-	_        [2]uint8
+	Buyer      uint32                 // the buyer's slot in state.buyers
+	Position   holdfast.QueuePosition // the buyer's position in the queue, by which the waitlist is sorted
+	Arrival    uint32                 // breaks ties between entries with the same position
+	Event      uint16                 // index in state.events
+	Section    holdfast.SectionIndex  // may be AnySection
+	Tier       holdfast.TierIndex     // may be AnyTier
+	Count      uint8
+	Wheelchair bool // the first seat is a wheelchair space
+	_          uint8
 	// Offer is set only if the buyer wants to be emailed when seats are offered to them. It is the ID reserved for the
 	// hold on those seats. The buyer's email address is stored under this ID in state.persons.
 	Offer holdfast.HoldID
@@ -515,6 +520,7 @@ type manualRefund struct {
 	Order       uint32 // slot in state.orders; set only if Payment is 0
 	AtMs        int64  // when the refund was recorded, in Unix milliseconds
 	AmountMinor int64
+	Way         holdfast.PaymentWay
 	Author      string // who recorded it: see command.AuthorRange
 	Reference   string
 }

@@ -22,6 +22,7 @@ type ticketRecord struct {
 	Tier     holdfast.TierIndex // the tier in which it was sold
 	Type     holdfast.PriceTypeIndex
 	Extra    bool
+	Reseated bool  // staff have given it another seat than it was sold with
 	Returns  uint8 // how often it was returned for resale
 }
 
@@ -123,40 +124,35 @@ func (s *state) appendTicket(list *ticketList, t ticketRecord) {
 }
 
 // selectTickets returns the tickets of an order that have the given seats, or all its tickets if there are no seats.
-// Refunded tickets count only if withRefunded is set, and never once their seats are back on sale. Tickets that wait for
-// their resale do count. ok is false if a seat has no such ticket, or is listed twice.
-func (s *state) selectTickets(o *orderRecord, seats []holdfast.SeatIndex, withRefunded bool) (set ticketSet, ok bool) {
-	details := s.detailsOf(o)
+// Refunded and moved tickets do not count; those that wait for their resale do. ok is false if a seat has no such ticket,
+// or is listed twice.
+func (s *state) selectTickets(o *orderRecord, seats []holdfast.SeatIndex) (set ticketSet, ok bool) {
+	own := s.ownTickets(o)
 	found := 0
 	for index, t := range s.ticketsOf(o) {
-		usable := !(details.Returned &^ details.ForResale).has(index) && (withRefunded || !details.Refunded.has(index))
-		if usable && (len(seats) == 0 || slices.Contains(seats, t.Seat)) {
-			set = set | 1<<index
-			found = found + 1
+		if own.has(index) && (len(seats) == 0 || slices.Contains(seats, t.Seat)) {
+			set |= 1 << index
+			found++
 		}
 	}
 	return set, len(seats) == 0 || found == len(seats)
 }
 
-// reseatTickets gives the tickets the seats to which the order is moving: from[i] becomes to[i]. It returns the tickets
-// whose seat changed.
-func (m *Machine) reseatTickets(order uint32, tickets ticketSet, from, to []holdfast.SeatIndex) (moved ticketSet) {
+// reseatTickets gives the tickets the seats to which the order is moving: from[i] becomes to[i].
+func (m *Machine) reseatTickets(order uint32, tickets ticketSet, from, to []holdfast.SeatIndex) change {
+	c := change{changeKind: changeReseated}
 	for index, slot := 0, m.state.orders.At(order).Tickets; slot != 0; index++ {
 		t := m.state.tickets.Edit(slot)
 		if i := slices.Index(from, t.Seat); tickets.has(index) && to[i] != t.Seat {
-			m.addHistory(order, historyRecord{
-				Kind:    holdfast.HistoryReseated,
-				Tickets: 1 << index,
-				From:    t.Seat,
-				To:      to[i],
-			})
+			c.seats = append(c.seats, seatChange{index, t.Seat, to[i]})
+			c.tickets |= 1 << index
 			t.Seat = to[i]
-			t.Version = t.Version + 1
-			moved = moved | 1<<index
+			t.Reseated = true
+			t.Version++
 		}
 		slot = t.Next
 	}
-	return moved
+	return c
 }
 
 // ticketStatus decides whether the order's ticket with this index can be used. Nothing else may decide that.

@@ -187,7 +187,7 @@ func (s *paymentTranscript) rules(words []string) string {
 		case "invoices":
 			c.AllowInvoices = true
 		case "notify":
-			spec.Notify = true
+			s.must(holdfast.OK, &command.Subscribe{})
 		case "live":
 			c.Mode = holdfast.ModeLive
 		case "currency":

@@ -198,7 +198,7 @@ func (m *Machine) offerTicket(c *command.OfferTicket) holdfast.Outcome {
 	}
 	m.state.changeAddresses(t.order, func() { m.state.appendTransfer(m.editDetails(t.order), x) })
 	m.orderByTransfer.Add(container.HashID(m.hashSeed, x.ID), t.order)
-	m.addHistory(t.order, historyRecord{Kind: holdfast.HistoryOffered, Tickets: 1 << t.index})
+	m.record(t.order, changeOffered.of(1<<t.index, 0))
 	m.mailFriend(t.order, &x, holdfast.NotificationTransferOffered)
 	return holdfast.OK
 }
@@ -224,9 +224,8 @@ func (m *Machine) withdrawOffers(order uint32, tickets ticketSet) {
 	for slot := details.NewestTransfer; slot != 0; slot = m.state.transfers.At(slot).Older {
 		if x := *m.state.transfers.At(slot); x.State == holdfast.TransferOffered && tickets.has(int(x.Index)) {
 			m.state.transfers.Edit(slot).State = holdfast.TransferWithdrawn
-			m.addHistory(order, historyRecord{Kind: holdfast.HistoryOfferWithdrawn, Tickets: 1 << x.Index})
 			m.deletePerson(x.ID.Hold())
-			m.orderChanged(order)
+			m.record(order, changeOfferWithdrawn.of(1<<x.Index, 0))
 		}
 	}
 }
@@ -248,7 +247,6 @@ func (m *Machine) acceptTicket(c *command.AcceptTicket) holdfast.Outcome {
 		return outcome
 	}
 
-	m.addHistory(t.order, historyRecord{Kind: holdfast.HistoryPassedOn, Tickets: 1 << t.index})
 	previous := m.takeFromHolder(&t)
 	x := m.state.transfers.Edit(slot)
 	x.State = holdfast.TransferAccepted
@@ -260,15 +258,15 @@ func (m *Machine) acceptTicket(c *command.AcceptTicket) holdfast.Outcome {
 	if x.MailHash == t.details.MailHash && x.MailHash != (holdfast.MailHash{}) {
 		x.State = holdfast.TransferPast
 		m.mailFriend(t.order, previous, holdfast.NotificationPassedOn)
-		m.notifyAbout(t.order, holdfast.NotificationRecalled, 1<<t.index, 0)
+		m.record(t.order, changeRecalled.of(1<<t.index, 0))
 		return holdfast.OK
 	}
 	m.mailFriend(t.order, x, holdfast.NotificationTicketReceived)
 	if previous == nil {
-		m.notifyAbout(t.order, holdfast.NotificationPassedOn, 1<<t.index, 0)
+		m.record(t.order, changePassedOn.of(1<<t.index, 0))
 	} else {
 		m.mailFriend(t.order, previous, holdfast.NotificationPassedOn)
-		m.callWebhook(t.order, holdfast.NotificationPassedOn, 1<<t.index, 0)
+		m.record(t.order, changePassedOn.withoutMail().of(1<<t.index, 0))
 	}
 	return holdfast.OK
 }
@@ -277,7 +275,6 @@ func (m *Machine) acceptTicket(c *command.AcceptTicket) holdfast.Outcome {
 // buyer had the ticket.
 func (m *Machine) takeFromHolder(t *namedTicket) *transferRecord {
 	m.state.tickets.Edit(t.slot).Version++
-	m.orderChanged(t.order)
 	slot := m.state.transferIn(&t.details, t.index, holdfast.TransferAccepted)
 	if slot == 0 {
 		return nil
@@ -298,16 +295,15 @@ func (m *Machine) recallTicket(c *command.RecallTicket) holdfast.Outcome {
 	}
 
 	m.withdrawOffers(t.order, 1<<t.index)
-	m.addHistory(t.order, historyRecord{Kind: holdfast.HistoryRecalled, Tickets: 1 << t.index})
 	m.mailFriend(t.order, m.takeFromHolder(&t), holdfast.NotificationRecalled)
-	m.notifyAbout(t.order, holdfast.NotificationRecalled, 1<<t.index, 0)
+	m.record(t.order, changeRecalled.of(1<<t.index, 0))
 	return holdfast.OK
 }
 
 // reissueTickets raises the versions of the tickets that the buyer holds, and ends their offers, after the order's
-// address was corrected. Tickets that were passed on stay as they are.
-func (m *Machine) reissueTickets(order uint32) {
-	own := ^m.state.passedOn(m.editDetails(order))
+// address was corrected. Tickets that were passed on stay as they are. It returns the others.
+func (m *Machine) reissueTickets(order uint32) ticketSet {
+	own := m.state.allTickets(m.state.orders.At(order)) &^ m.state.passedOn(m.editDetails(order))
 	for index, slot := 0, m.state.orders.At(order).Tickets; slot != 0; index++ {
 		t := m.state.tickets.Edit(slot)
 		slot = t.Next
@@ -316,6 +312,7 @@ func (m *Machine) reissueTickets(order uint32) {
 		}
 	}
 	m.withdrawOffers(order, own)
+	return own
 }
 
 // mailFriend adds a mail to the friend of a transfer to the outbox. x may be nil.

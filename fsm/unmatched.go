@@ -161,5 +161,5 @@ func (m *Machine) sellCaptured(e *event, slot, payment uint32) {
 	m.state.orders.Edit(order).Payment = payment
 	m.requireBalance(payment)
 	m.markPaid(order)
-	m.notify(order, holdfast.NotificationPaid)
+	m.record(order, changeSold.of(0, 0))
 }

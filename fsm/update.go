@@ -22,7 +22,8 @@ type update struct {
 	refusal *explanation
 	impacts []view.Impact
 
-	fromScratch   bool // the event is unused, so its seats are numbered anew
+	renamed       *eventspec.Spec // the current description, with the names that next gives to its parts
+	fromScratch   bool            // the event is unused, so its seats are numbered anew
 	renumbering   *eventspec.Renumbering
 	removal       seating.Removal
 	keptOff       keptOffPlan
@@ -129,11 +130,12 @@ func (m *Machine) mergeDescription(e *event, u *update) *explanation {
 	}
 	u.fromScratch = m.isUnused(e) && len(old.RemovedUnits()) == 0
 	if !u.fromScratch {
-		if seats := next.ReshapedSeats(old); seats > eventspec.ReshapedSeatsMax {
+		u.renamed = old.RenamedLike(next)
+		if seats := next.ReshapedSeats(u.renamed); seats > eventspec.ReshapedSeatsMax {
 			return conflict("sections", "this removes or reshapes %d seats of an event in use, at most %d: "+
 				"keep them and block them, or create another event", seats, eventspec.ReshapedSeatsMax)
 		}
-		*next = next.MergedInto(old)
+		*next = next.MergedInto(u.renamed)
 		next.RemovedQuestions = slices.DeleteFunc(old.AllQuestions(), func(q eventspec.Question) bool {
 			return findQuestion(next.Questions, q.Name) != nil
 		})
@@ -193,7 +195,7 @@ func (m *Machine) checkDetails(e *event, u *update) *explanation {
 func (m *Machine) planSeats(e *event, u *update) *explanation {
 	layout := e.units.Layout(e.spec)
 	if !u.fromScratch {
-		if field, reason, seats := layout.Conflict(&u.next, e.units.IsTaken); field != "" {
+		if field, reason, seats := layout.WithNames(u.renamed).Conflict(&u.next, e.units.IsTaken); field != "" {
 			return conflict(field, "%s", reason).naming(seats)
 		}
 	}

@@ -19,8 +19,12 @@ import (
 // advantage, and a buyer gets no offer before everyone ahead in the queue has been called. Buyers who were not in the
 // waiting room go to the end, and get their offers by email.
 
-// selection returns the units that the entry waits for: adjacent seats, or places of a general-admission section.
+// selection returns the units that the entry waits for: adjacent seats, places of a general-admission section, or a
+// wheelchair space with its companions.
 func (r *waitlistEntry) selection(e *event) command.SeatSelection {
+	if r.Wheelchair {
+		return command.SeatSelection{Kind: command.SelectWheelchair, Section: r.Section, Tier: r.Tier, Count: r.Count}
+	}
 	if int(r.Section) < len(e.spec.Sections) && e.spec.Sections[r.Section].General() {
 		return command.SeatSelection{Kind: command.SelectGeneral, Section: r.Section, Count: r.Count}
 	}
@@ -31,6 +35,19 @@ func (r *waitlistEntry) selection(e *event) command.SeatSelection {
 		Count:    r.Count,
 		Adjacent: true,
 	}
+}
+
+// allocation returns the allocation that a hold of the selection would name.
+func (r *waitlistEntry) allocation(e *event) holdfast.AllocationIndex {
+	if r.Wheelchair {
+		return e.spec.Accessible.Allocation
+	}
+	return holdfast.Public
+}
+
+// isPossible is false if the entry waits for a wheelchair space that the event does not have, or for too many companions.
+func (r *waitlistEntry) isPossible(e *event) bool {
+	return !r.Wheelchair || r.allocation(e) != holdfast.Public && r.Count <= 1+eventspec.CompanionsPerSpaceMax
 }
 
 // joinWaitlist adds a buyer to the waitlist, or changes which seats they are waiting for.
@@ -51,11 +68,12 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	if e.audience != eventspec.ForEveryone {
 		return holdfast.CodeRequired
 	}
-	entry := waitlistEntry{Event: e.index, Section: c.Section, Tier: c.Tier, Count: c.Count, Offer: c.Offer}
+	entry := waitlistEntry{Event: e.index, Section: c.Section, Tier: c.Tier, Count: c.Count, Offer: c.Offer,
+		Wheelchair: c.Wheelchair}
 	selections := []command.SeatSelection{entry.selection(e)}
 	// Buyers cannot wait for an extra such as parking, because its tier has no seats to offer.
 	extra := int(c.Tier) < len(e.spec.Tiers) && e.spec.Tiers[c.Tier].Extra
-	if extra || !e.validSelections(holdfast.Public, selections) {
+	if extra || !entry.isPossible(e) || !e.validSelections(entry.allocation(e), selections) {
 		return holdfast.SelectionInvalid
 	}
 	if c.Count > e.rules.SeatsPerHold {
@@ -71,7 +89,8 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	case uint32(c.Count) > m.remainingLimit(e, c.Key.Buyer(), b.Tickets):
 		return holdfast.BuyerOverLimit
 	}
-	picked := m.pickInShare(e, &seating.Request{Selections: selections, NoOrphans: e.rules.NoOrphans})
+	picked := m.pickInShare(e, &seating.Request{Selections: selections, NoOrphans: e.rules.NoOrphans,
+		Allocation: m.allocationFor(e, entry.allocation(e), 0)})
 	switch {
 	case picked == holdfast.OK:
 		return holdfast.WaitlistNotNeeded
@@ -133,6 +152,7 @@ func (m *Machine) putWaitlistEntry(e *event, entry waitlistEntry) {
 		existing.Section = entry.Section
 		existing.Tier = entry.Tier
 		existing.Count = entry.Count
+		existing.Wheelchair = entry.Wheelchair
 		if !entry.Offer.IsZero() {
 			m.deletePerson(existing.Offer)
 			existing.Offer = entry.Offer
@@ -211,6 +231,9 @@ func (m *Machine) offerUnits(e *event) {
 	}
 	m.unmetSelections = m.unmetSelections[:0]
 	free := e.units.OnSale()[holdfast.Free]
+	if e.spec.Accessible.Allocation != holdfast.Public { // wheelchair spaces are not on general sale
+		free = e.units.Total()[holdfast.Free]
+	}
 	withheld := m.searches.withheld(e)
 	steps := withheld
 	for i := 0; i < len(e.waitlist) && free > 0; {
@@ -219,12 +242,12 @@ func (m *Machine) offerUnits(e *event) {
 			break
 		}
 		steps += 1 + len(m.unmetSelections)/8
-		if m.isUnmet(&entry) {
+		if m.isUnmet(&entry) || !entry.isPossible(e) {
 			i++
 			continue
 		}
 		b := m.state.buyers.At(entry.Buyer)
-		p := m.beginPlan(e, b.ID, 0, 0, holdfast.Public)
+		p := m.beginPlan(e, b.ID, 0, 0, entry.allocation(e))
 		steps += e.checkSteps(0)
 		if b.NewestHold != 0 && !e.rules.ManyOpenHolds || m.checkTicketCount(e, uint32(entry.Count)) != holdfast.OK {
 			i++
@@ -234,7 +257,8 @@ func (m *Machine) offerUnits(e *event) {
 		outcome := m.planSelections(e, []command.SeatSelection{entry.selection(e)})
 		steps = p.steps
 		if outcome != holdfast.OK {
-			m.unmetSelections = append(m.unmetSelections, unmetSelection{entry.Section, entry.Tier, entry.Count})
+			m.unmetSelections = append(m.unmetSelections,
+				unmetSelection{entry.Section, entry.Tier, entry.Count, entry.Wheelchair})
 			i++
 			continue
 		}
@@ -249,7 +273,8 @@ func (m *Machine) offerUnits(e *event) {
 // isUnmet reports whether the current pass has already failed to find the entry's seats, or fewer of them.
 func (m *Machine) isUnmet(entry *waitlistEntry) bool {
 	for _, unmet := range m.unmetSelections {
-		if unmet.section == entry.Section && unmet.tier == entry.Tier && unmet.count <= entry.Count {
+		isSameKind := unmet.section == entry.Section && unmet.tier == entry.Tier && unmet.wheelchair == entry.Wheelchair
+		if isSameKind && unmet.count <= entry.Count {
 			return true
 		}
 	}

@@ -81,7 +81,7 @@ func TestErrorsOfDetailsNameLineAndField(t *testing.T) {
 		{"starts: tomorrow", "x.yaml:7: starts: "},
 		{"contact: {mail: nobody}", "x.yaml:7: contact.mail: "},
 		{"performers: [A, '']", "x.yaml:7: performers[1]: "},
-		{"description: " + strings.Repeat("x", eventspec.DescriptionBytesMax+1), "x.yaml:7: description: 16385 bytes, at most 16384"},
+		{"description: " + strings.Repeat("x", eventspec.DescriptionMax+1), "x.yaml:7: description: 16385 characters, at most 16384"},
 	} {
 		_, err := ParseIn(folder, "x.yaml", []byte(smallest+c.line+"\n"))
 		if err == nil || !strings.Contains(err.Error(), c.want) {

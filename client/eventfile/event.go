@@ -91,7 +91,7 @@ type Event struct {
 	Questions []Question `yaml:"questions,omitempty"`
 	// How buyers pay. Without this block the event cannot be paid for on holdfast's pages. A free event needs none.
 	Checkout *Checkout `yaml:"checkout,omitempty"`
-	// Send orders to the organizer's webhook.
+	// Has no effect: webhooks get the orders of every event.
 	Notify bool `yaml:"notify,omitempty"`
 }
 

@@ -56,7 +56,6 @@ func linksOf(file, spec any) []link {
 			{&f.Phases, &s.Phases},
 			{&f.Questions, &s.Questions},
 			{&f.Checkout, &s.PaymentRules},
-			{&f.Notify, &s.Notify},
 		}
 	case *Venue:
 		s := spec.(*eventspec.Venue)

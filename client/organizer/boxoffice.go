@@ -21,17 +21,29 @@ holdfast order sell hamlet --best 4 --allocation press --by complimentary`,
 		},
 	)
 	// MarkInvoicePaid is refused with holdfast.InvoiceNotOpen if the order has no open invoice.
-	MarkInvoicePaid = define[OrderAction, Order](Row{Name: "markInvoicePaid",
+	MarkInvoicePaid = define[InvoicePayment, Order](Row{Name: "markInvoicePaid",
 		Route: "POST /events/{event}/orders/{order}/invoice/paid", Roles: SeatManagers, Command: "order mark-paid",
 		Summary: "Record that the money of an open invoice has arrived"})
 	// CancelInvoice is refused with holdfast.InvoiceNotOpen if the order has no open invoice.
-	CancelInvoice = define[OrderAction, Order](Row{Name: "cancelInvoice",
+	CancelInvoice = define[InvoiceCancellation, Order](Row{Name: "cancelInvoice",
 		Route: "POST /events/{event}/orders/{order}/invoice/cancel", Roles: SeatManagers, Command: "order cancel",
 		Summary: "Cancel an order whose invoice is open, and put its seats back on sale"})
 	// GetTakings adds up one day over all events of the organization.
 	GetTakings = define[TakingsRequest, Takings](Row{Name: "getTakings", Route: "GET /takings", Roles: TakingsReaders,
 		Command: "order takings", Summary: "Show what each cashier has sold and paid out on one day, across events"})
 )
+
+// InvoicePayment says how the money of an invoice has arrived. It counts in the caller's takings of today.
+type InvoicePayment struct {
+	OrderAction
+	By string `json:"by,omitempty" help:"cash, card or transfer, the default"`
+}
+
+// InvoiceCancellation cancels an order whose invoice is open.
+type InvoiceCancellation struct {
+	OrderAction
+	EvenIfUsed bool `json:"even_if_used,omitempty" help:"cancel it although some of its tickets have entered"`
+}
 
 // TakingsReaders may see the cashiers' totals.
 var TakingsReaders = Auditors.And(holdfast.RoleBoxOffice)
@@ -59,9 +71,10 @@ type SellRequest struct {
 	PriceTypes []string `json:"price_types,omitempty" cli:"price-type,commas" help:"the price types of the tickets, in their order"`
 	Hold       string   `json:"hold,omitempty" help:"an open hold to sell, instead of a selection"`
 
-	By        string `json:"by" help:"cash, card, invoice or complimentary"`
-	Paid      bool   `json:"paid,omitempty" help:"the invoice is paid already; otherwise it is open"`
-	Reference string `json:"reference,omitempty" help:"such as an invoice's number; it is kept for good, so use no name"`
+	By          string `json:"by" help:"cash, card, invoice or complimentary"`
+	Paid        bool   `json:"paid,omitempty" help:"the invoice is paid already; otherwise it is open"`
+	Reference   string `json:"reference,omitempty" help:"such as an invoice's number; it is kept for good, so use no name"`
+	WithoutFees bool   `json:"without_fees,omitempty" help:"leave out the fees of the online shop"`
 	// TotalMinor, if given, is what the tickets must cost with fees and tax. Otherwise nothing is sold.
 	TotalMinor *int64 `json:"total_minor,omitempty" help:"sell only if the tickets cost this, such as 98.00"`
 

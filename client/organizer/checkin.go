@@ -56,7 +56,7 @@ type ScanRequest struct {
 	// Alternative is another reading of the same keystrokes of a hand scanner. It is used if Code has no valid signature.
 	Alternative string `json:"alternative,omitempty" cli:"-"`
 	Ticket      string `json:"ticket,omitempty"` // a name such as K7M3QXA-2, for a guest without a code
-	Door        string `json:"door" default:"Command line" help:"the name of the door, at most 32 bytes"`
+	Door        string `json:"door" default:"Command line" help:"the name of the door, at most 32 characters"`
 	Out         bool   `json:"out,omitempty" help:"the guest leaves, and may enter again"`
 	Vouchers    bool   `json:"vouchers,omitempty" help:"the door takes vouchers for extras instead of tickets"`
 	// OfflineAt says that the door has already let the guest pass, at this time.
@@ -86,7 +86,12 @@ type Scan struct {
 	At        time.Time `json:"at,omitzero"`
 	Offline   bool      `json:"offline,omitempty"`
 	Undone    bool      `json:"undone,omitempty"`
-	// Conflict: the ticket has entered twice, or an offline door has admitted it although it is not valid.
+	// InvoiceOpen: the guest may pass, but the order's invoice is not paid. Lists of scans lack it.
+	InvoiceOpen bool `json:"invoice_open,omitempty"`
+	// Earlier: it was made for the date from which the event was postponed, and counts for nothing.
+	Earlier bool `json:"earlier,omitempty"`
+	// Conflict: the ticket has entered twice, an offline door has admitted it although it was not valid, or it was given
+	// up before its offline entry was known.
 	Conflict bool `json:"conflict,omitempty"`
 	// OtherDoor and OtherAt name the ticket's other entry, if it is already in or has entered twice.
 	OtherDoor string    `json:"other_door,omitempty"`
@@ -109,7 +114,7 @@ type ScanList struct {
 
 // Attendance counts who is in.
 type Attendance struct {
-	Tickets   int         `json:"tickets"`   // valid tickets, without vouchers
+	Tickets   int         `json:"tickets"`   // tickets that are valid or have entered, without vouchers
 	Arrived   int         `json:"arrived"`   // tickets that have entered at least once
 	Inside    int         `json:"inside"`    // tickets that are inside now
 	Conflicts int         `json:"conflicts"` // entries too many
@@ -159,6 +164,7 @@ type DoorTicket struct {
 	Version         uint32 `json:"version,omitempty"`           // a code with a lower version was replaced
 	PassedOnVersion uint32 `json:"passed_on_version,omitempty"` // a code with a lower version was passed on
 	Refusal         string `json:"refusal,omitempty"`           // the verdict, if the ticket is not valid
+	InvoiceOpen     bool   `json:"invoice_open,omitempty"`      // it enters, but is not paid for yet
 	Voucher         bool   `json:"voucher,omitempty"`
 	Seat            string `json:"seat"`
 	PriceType       string `json:"price_type,omitempty"`

@@ -41,6 +41,7 @@ type ManualRefundRequest struct {
 	EventAction
 	Effect    string `json:"-" path:"effect"` // such as eff_712; an order lists its failed refunds
 	Reference string `json:"reference" cli:",required" help:"the reference of your transfer; no account numbers"`
+	By        string `json:"by,omitempty" help:"cash, card or transfer, the default"`
 }
 
 // MarkedRefund is a failed refund that was paid by other means.

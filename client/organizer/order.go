@@ -95,6 +95,7 @@ type FailedRefund struct {
 type ManualRefund struct {
 	At          string `json:"at"`
 	AmountMinor int64  `json:"amount_minor"`
+	By          string `json:"by"` // cash, card or transfer
 	Author      string `json:"author,omitempty"`
 	Reference   string `json:"reference"`
 }

@@ -109,7 +109,7 @@ var Refund = define[RefundRequest, Order](Row{Name: "refund", Route: "POST /even
 	Summary: "Refund an order, some of its tickets, or an amount",
 	Needs:   MasterKeys,
 	Help: `When this has succeeded the refund is recorded, and a frontend makes it at the payment provider. The seats are on
-sale again at once, unless --keep-seats is given.
+sale again at once, unless --keep-seats blocks them. Tickets that have entered need --even-if-used.
 
 With --reason buyer the event's rules decide whether fees are kept; with --reason organizer fees are refunded too.
 
@@ -141,7 +141,10 @@ type RefundRequest struct {
 	Seats   []string `json:"seats,omitempty" cli:"seat" help:"each as SECTION/ROW/NUMBER, or one unit of a standing section or extra"`
 	// What the buyer gets instead of what the tickets cost. Without tickets, they all stay valid.
 	AmountMinor *int64 `json:"amount_minor,omitempty" help:"what the buyer gets, such as 12.50"`
-	KeepSeats   bool   `json:"keep_seats,omitempty" help:"do not put the seats on sale again"`
+	KeepSeats   bool   `json:"keep_seats,omitempty" help:"block the seats instead of putting them on sale again"`
+	EvenIfUsed  bool   `json:"even_if_used,omitempty" help:"also refund tickets that have entered; the seats of guests who are inside are blocked"`
+	// How you have paid the money out yourself. The default is the way of a sale at the counter, and otherwise transfer.
+	By string `json:"by,omitempty" help:"you have paid it out yourself: cash, card or transfer"`
 	// Who asked: buyer, the default, for whom the event's rules may keep fees; or organizer.
 	Reason string `json:"reason,omitempty" help:"who asked: buyer, the default, or organizer"`
 	// The reference of your own transfer or cash payment, without the buyer's name. The provider then refunds nothing.
@@ -157,7 +160,11 @@ type RefundPreview struct {
 	Amount    holdfast.Money `json:"amount"`     // for the buyer
 	KeptMinor int64          `json:"kept_minor"` // for the organizer
 	Tickets   []string       `json:"tickets"`    // names
-	Parts     []RefundPart   `json:"parts"`      // they add up to the amount
+	// Of those tickets: the ones that have entered, whose guests are still inside, and that friends of the buyer hold.
+	Used     []string     `json:"used,omitempty"`
+	Inside   []string     `json:"inside,omitempty"`
+	PassedOn []string     `json:"passed_on,omitempty"`
+	Parts    []RefundPart `json:"parts"` // they add up to the amount
 	// The kind of the order that has paid, such as payment or cash. For tickets from another date that is the earlier order.
 	PaidBy string `json:"paid_by"`
 }

@@ -9,7 +9,7 @@ var CreateWebhook = define[WebhookSettings, Webhook](Row{Name: "createWebhook", 
 	Summary: "Add a webhook",
 	Args:    "ORGANIZATION URL",
 	Needs:   MasterKeys,
-	Help: `Its signing secret is printed once. It gets the orders of each event whose file has "notify: true".
+	Help: `Its signing secret is printed once. It gets the orders of all your events.
 docs/developers/notifications.md describes the requests.`,
 	Example: "holdfast webhook create acme https://shop.example.org/hooks --topics paid,refunded",
 })
@@ -21,7 +21,7 @@ type WebhookSettings struct {
 	PersonalData bool     `json:"personal_data,omitempty" help:"with the buyer's name, address and answers"`
 }
 
-// Webhook gets the changes of orders, from each of the organization's events whose file has "notify: true".
+// Webhook gets the changes of orders, from all of the organization's events.
 type Webhook struct {
 	ID string `json:"id"`
 	WebhookSettings

@@ -90,7 +90,7 @@ func TestMistakeInADraftIsCorrected(t *testing.T) {
 	s.applies(strings.Replace(right, "gbp", "eur", 1), exitConflict, "currency cannot change: the prices are in gbp")
 	s.applies(strings.Replace(right, "A-C", "A-B", 1), exitConflict, "Hall, row C, seat 7")
 	renamed := strings.NewReplacer("{name: a, pric", "{name: b, pric", "tier: a", "tier: b").Replace(right)
-	s.applies(renamed, exitConflict, "tiers[0].name cannot change")
+	s.applies(renamed, exitOK, "")
 }
 
 const season = `title: Hamlet

@@ -55,7 +55,7 @@ func TestCounterCustomerGetsTickets(t *testing.T) {
 	receipts := 0
 	for e, err := range conn.Of(s.client).Effects(t.Context(), s.event.Shard) {
 		must(t, err)
-		if e.Kind == holdfast.EffectReceipt && e.Reason == holdfast.NotificationPaid &&
+		if e.Kind == holdfast.EffectReceipt && e.Reason == holdfast.NotificationInvoiced &&
 			e.Hold.Order().String() == order {
 			receipts++
 		}

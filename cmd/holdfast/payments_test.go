@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
@@ -63,6 +64,8 @@ func newPaidShellOn(on *shell) *paidShell {
 	must(t, err)
 	t.Cleanup(s.worker.Close)
 	s.event, err = s.client.Locate(t.Context(), client.Named("paid"))
+	must(t, err)
+	_, err = conn.Of(s.client).SubmitToShard(t.Context(), s.event.Shard, &command.Subscribe{}) // the operator has a webhook
 	must(t, err)
 	return s
 }

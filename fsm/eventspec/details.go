@@ -3,6 +3,7 @@ package eventspec
 import (
 	"fmt"
 	"strings"
+	"unicode/utf8"
 )
 
 // Details describe the show to buyers.
@@ -42,8 +43,13 @@ type Contact struct {
 
 // Limits of Details.
 const (
-	DescriptionBytesMax = 16 << 10
-	DetailBytesMax      = 200 // limit for all other text fields
+	// These count characters.
+	TitleMax       = 150
+	DescriptionMax = 16 << 10
+	DetailMax      = 200 // limit for all other text fields
+
+	DescriptionBytesMax = utf8.UTFMax * DescriptionMax
+	DetailBytesMax      = utf8.UTFMax * DetailMax
 	PerformersMax       = 64
 )
 
@@ -100,8 +106,8 @@ func (d *Details) validate() error {
 			return err
 		}
 	}
-	if len(d.Description) > DescriptionBytesMax {
-		return invalid("description", "%d bytes, at most %d", len(d.Description), DescriptionBytesMax)
+	if n := utf8.RuneCountInString(d.Description); n > DescriptionMax {
+		return invalid("description", "%d characters, at most %d", n, DescriptionMax)
 	}
 	if !printable(strings.ReplaceAll(d.Description, "\n", "")) {
 		return invalid("description", "it has control characters, or is not UTF-8")
@@ -135,12 +141,4 @@ func (d *Details) validate() error {
 	return nil
 }
 
-func validDetail(field, text string) error {
-	if len(text) > DetailBytesMax {
-		return invalid(field, "%d bytes, at most %d", len(text), DetailBytesMax)
-	}
-	if !printable(text) {
-		return invalid(field, "%q is not UTF-8 without control characters", text)
-	}
-	return nil
-}
+func validDetail(field, text string) error { return validLine(field, text, DetailMax) }

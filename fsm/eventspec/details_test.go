@@ -14,8 +14,8 @@ func TestInvalidDetailsNameTheirField(t *testing.T) {
 		field   string
 		details eventspec.Details
 	}{
-		{"", eventspec.Details{Description: strings.Repeat("x", eventspec.DescriptionBytesMax), Doors: at(1), Starts: at(1), Ends: at(2), Contact: eventspec.Contact{Mail: "a@b.example"}}},
-		{"description", eventspec.Details{Description: strings.Repeat("x", eventspec.DescriptionBytesMax+1)}},
+		{"", eventspec.Details{Description: strings.Repeat("x", eventspec.DescriptionMax), Doors: at(1), Starts: at(1), Ends: at(2), Contact: eventspec.Contact{Mail: "a@b.example"}}},
+		{"description", eventspec.Details{Description: strings.Repeat("x", eventspec.DescriptionMax+1)}},
 		{"description", eventspec.Details{Description: "a\tb"}},
 		{"venue.address", eventspec.Details{Venue: eventspec.Venue{Address: "two\nlines"}}},
 		{"venue.name", eventspec.Details{Venue: eventspec.Venue{Name: strings.Repeat("x", eventspec.DetailBytesMax+1)}}},

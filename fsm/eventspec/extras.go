@@ -146,7 +146,7 @@ const (
 	QuestionsMax        = 16
 	RemovedQuestionsMax = 64
 	ChoicesMax          = 32
-	questionBytesMax    = 255 // maximum length of a label or URL
+	questionMax         = 255 // characters of a label or URL
 )
 
 // AllQuestions returns a new list of the questions that an order may have answers to: those that are asked, and then
@@ -171,14 +171,14 @@ func (s *Spec) validateQuestions() error {
 			return err
 		}
 		switch {
-		case q.Label == "" || len(q.Label) > questionBytesMax || !printable(q.Label):
-			return invalid(field+".label", "one line of 1 to %d bytes", questionBytesMax)
+		case q.Label == "" || validLine(field, q.Label, questionMax) != nil:
+			return invalid(field+".label", "one line of 1 to %d characters", questionMax)
 		case q.Kind > AskConsent:
 			return invalid(field+".type", "kind %d", q.Kind)
 		case (q.Kind == AskChoice) != (len(q.Choices) > 0) || len(q.Choices) > ChoicesMax:
 			return invalid(field+".choices", "the type choice needs 1 to %d choices, other types have none", ChoicesMax)
-		case q.URL != "" && (!strings.HasPrefix(q.URL, "https://") || len(q.URL) > questionBytesMax || !printable(q.URL)):
-			return invalid(field+".url", "an address that begins with https://, of at most %d bytes", questionBytesMax)
+		case q.URL != "" && (!strings.HasPrefix(q.URL, "https://") || validLine(field, q.URL, questionMax) != nil):
+			return invalid(field+".url", "an address that begins with https://, of at most %d characters", questionMax)
 		}
 		choices := map[string]bool{}
 		for _, c := range q.Choices {

@@ -121,7 +121,7 @@ func find[T named](noun, name string, list []T, eligible func(int) bool) (int, e
 	if len(listed) > 0 {
 		has = "it has " + strings.Join(listed, ", ")
 	}
-	name = name[:min(len(name), holdfast.NameBytesMax+1)] // no valid name is longer
+	name = name[:min(len(name), holdfast.LabelBytesMax+1)] // no valid name is longer
 	return 0, badName(field, "the event has no %s %q (%s)%s", noun, name, has, suggest.DidYouMean(name, names))
 }
 

@@ -96,9 +96,9 @@ func (c *PaymentRules) validate() error {
 	if err := validName("checkout.account", c.Account, false); err != nil {
 		return err
 	}
-	if len(c.FeeName) > holdfast.NameBytesMax || !printable(c.FeeName) {
-		return invalid("checkout.fees.name", "%q: at most %d bytes without control characters",
-			c.FeeName, holdfast.NameBytesMax)
+	if !isLabel(c.FeeName) {
+		return invalid("checkout.fees.name", "%q: at most %d characters without control characters",
+			c.FeeName, holdfast.LabelMax)
 	}
 	for _, a := range []struct {
 		field  string
@@ -234,4 +234,12 @@ func (s *Spec) validateChargeStep() error {
 	}
 	return cmp.Or(amount("checkout.fee_per_unit", c.FeePerUnitMinor),
 		amount("checkout.fee_per_order", c.FeePerOrderMinor))
+}
+
+// WithoutFees returns the rules for a sale at which staff leave out the fees.
+func (c PaymentRules) WithoutFees() *PaymentRules {
+	c.FeePerUnitMinor = 0
+	c.FeePerOrderMinor = 0
+	c.FeeBps = 0
+	return &c
 }

@@ -223,9 +223,9 @@ func (s *Spec) validatePhases() error {
 		return invalid("accessible", "these seats are on sale in every phase: they have no time of release")
 	}
 	for i := range s.Allocations {
-		if owner := s.Allocations[i].Owner; len(owner) > holdfast.NameBytesMax || !printable(owner) {
+		if !isLabel(s.Allocations[i].Owner) {
 			return invalid(fmt.Sprintf("allocations[%d].owner", i),
-				"at most %d bytes of UTF-8 without control characters", holdfast.NameBytesMax)
+				"at most %d characters, and no control characters", holdfast.LabelMax)
 		}
 	}
 	return nil
@@ -276,4 +276,30 @@ func (s *Spec) validatePhase(field string, i int) error {
 		}
 	}
 	return nil
+}
+
+// SellsToEveryone reports whether a buyer without a code can get free seats of an allocation, at the time fromMs or later
+// before the event starts. Wheelchair spaces count, because nobody has to prove the need.
+func (s *Spec) SellsToEveryone(a holdfast.AllocationIndex, fromMs int64) bool {
+	sellsAt := func(ms int64) bool {
+		phase := s.PhaseAt(ms)
+		if len(s.Phases) > 0 && (phase == len(s.Phases) || s.Phases[phase].Audience != ForEveryone) {
+			return false
+		}
+		soldAs := a
+		if all := s.AllocationsAt(ms); all != nil {
+			soldAs = all[a]
+		}
+		return soldAs == holdfast.Public || a != holdfast.Public && a == s.Accessible.Allocation
+	}
+	moments := []int64{fromMs}
+	for _, phase := range s.Phases {
+		moments = append(moments, phase.Opens.UnixMs)
+	}
+	if a != holdfast.Public {
+		moments = append(moments, s.Allocations[a-1].Release.UnixMs)
+	}
+	return slices.ContainsFunc(moments, func(ms int64) bool {
+		return ms >= fromMs && (!s.Details.Starts.IsSet() || ms < s.Details.Starts.UnixMs) && sellsAt(ms)
+	})
 }

@@ -289,7 +289,7 @@ func (row *Row) validateRuns(field string, tiers int) error {
 		switch {
 		case r.Seats == 0 || last < 0 || last > math.MaxUint16 || r.Step == 0 && (r.Seats != 1 || r.First != 0 || r.Prefix == ""):
 			return invalid(field, "%d seats from number %d in steps of %d", r.Seats, r.First, r.Step)
-		case len(r.Prefix) > holdfast.NameBytesMax || !printable(r.Prefix):
+		case !isLabel(r.Prefix):
 			return invalid(field, "the label %q is too long, or is not UTF-8 without control characters", r.Prefix)
 		case r.Aisle && i == 0:
 			return invalid(field, "there is an aisle before the first seat")
@@ -333,9 +333,9 @@ func (s *Spec) validatePlan() error {
 		if len(shape.Points) == 0 || len(shape.Points) > ShapePointsMax {
 			return invalid(field+".points", "%d points, 1 to %d", len(shape.Points), ShapePointsMax)
 		}
-		if len(shape.Text) > holdfast.NameBytesMax || !printable(shape.Text) {
-			return invalid(field+".text", "%q is longer than %d bytes, or is not UTF-8 without control characters",
-				shape.Text, holdfast.NameBytesMax)
+		if !isLabel(shape.Text) {
+			return invalid(field+".text", "%q is longer than %d characters, or is not UTF-8 without control characters",
+				shape.Text, holdfast.LabelMax)
 		}
 		for _, p := range shape.Points {
 			if err := p.validate(field + ".points"); err != nil {

@@ -50,8 +50,6 @@ type Spec struct {
 	// Questions that were removed during the sale. They are no longer asked, but orders still have their answers.
 	RemovedQuestions []Question `cbor:"22,keyasint,omitempty"`
 	Seller           Seller     `cbor:"44,keyasint,omitzero"` // named on receipts; without a name, they show that of the contact
-	// Send order notifications to the organizer's webhook.
-	Notify bool `cbor:"23,keyasint,omitzero"`
 	// Sites that may show the event's pages in a frame: at most EmbedSitesMax origins, or EmbedAnywhere.
 	Embed []string `cbor:"45,keyasint,omitempty"`
 	// Whether tickets can be passed on, and whether they can be returned for resale.
@@ -224,11 +222,8 @@ func (s *Spec) validateFields() error {
 	if err := validName("name", s.Name, true); err != nil {
 		return err
 	}
-	if len(s.Title) > holdfast.NameBytesMax {
-		return invalid("title", "%d bytes, at most %d", len(s.Title), holdfast.NameBytesMax)
-	}
-	if !printable(s.Title) {
-		return invalid("title", "%q is not UTF-8 without control characters", s.Title)
+	if err := validLine("title", s.Title, TitleMax); err != nil {
+		return err
 	}
 	if s.Organization != "" {
 		if err := validName("organization", s.Organization, true); err != nil {
@@ -419,20 +414,35 @@ func validUnique(field, name string, seen map[string]bool) error {
 	return nil
 }
 
+// validName checks the name of a part. A slug is for programs, and other names are for people.
 func validName(field, name string, slug bool) error {
-	if name == "" || len(name) > holdfast.NameBytesMax {
-		return invalid(field, "%d bytes, 1 to %d", len(name), holdfast.NameBytesMax)
+	if n := utf8.RuneCountInString(name); n == 0 || n > holdfast.LabelMax {
+		return invalid(field, "%d characters, 1 to %d", n, holdfast.LabelMax)
 	}
 	for _, c := range []byte(name) {
 		if slug && !(c >= 'a' && c <= 'z' || c >= '0' && c <= '9' || c == '-') {
 			return invalid(field, "%q: lower-case letters, digits and dashes only", name)
 		}
 	}
-	if !printable(name) {
-		return invalid(field, "%q is not UTF-8 without control characters", name)
+	return validLine(field, name, holdfast.LabelMax)
+}
+
+// Compile-time check: a slug fits where programs keep names.
+const _ = uint(holdfast.NameBytesMax - holdfast.LabelMax)
+
+// validLine checks one line of text with at most this many characters. It may be empty.
+func validLine(field, text string, most int) error {
+	if n := utf8.RuneCountInString(text); n > most {
+		return invalid(field, "%d characters, at most %d", n, most)
+	}
+	if !printable(text) {
+		return invalid(field, "%q is not UTF-8 without control characters", text)
 	}
 	return nil
 }
+
+// isLabel reports whether a text, which may be empty, would do as the name of a part.
+func isLabel(text string) bool { return validLine("", text, holdfast.LabelMax) == nil }
 
 // printable reports whether s is UTF-8 without control characters.
 func printable(s string) bool {

@@ -83,3 +83,19 @@ func (s *Seller) validate() error {
 	return cmp.Or(validDetail("seller.name", s.Name), validDetail("seller.address", s.Address),
 		validDetail("seller.tax_id", s.TaxID))
 }
+
+// FittingTax returns the tax in a sum of either sign. That is preferred, if it differs from the net times the rate by less
+// than a minor unit.
+func (r TaxRates) FittingTax(c TaxClass, grossMinor, preferred int64) int64 {
+	if grossMinor < 0 {
+		return -r.FittingTax(c, -grossMinor, -preferred)
+	}
+	net := grossMinor - preferred
+	rate := int64(r[c])
+	// The product of net and rate could overflow, so the whole part of the net is taken first.
+	miss := (preferred-net/BpsMax*rate)*BpsMax - net%BpsMax*rate
+	if preferred >= 0 && miss > -BpsMax && miss < BpsMax {
+		return preferred
+	}
+	return r.TaxIn(c, grossMinor)
+}

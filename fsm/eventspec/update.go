@@ -67,7 +67,8 @@ func (s *Section) forbiddenChange(next *Section) (field, reason string) {
 }
 
 // Conflict checks whether the event's spec can be replaced by `next`. If not, it returns the offending field and the
-// reason. A held or sold seat must keep its label, its tier and that tier's name; ForbiddenChange has the other rules.
+// reason. A held or sold seat must keep its label and its tier; ForbiddenChange has the other rules. To allow new names,
+// use the layout of Spec.RenamedLike.
 // blockingUnits lists up to holdfast.UnitsPerHoldMax held or sold seats that the update would change.
 func (l *Layout) Conflict(
 	next *Spec, taken func(holdfast.SeatIndex) bool,

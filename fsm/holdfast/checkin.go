@@ -13,10 +13,12 @@ import (
 // This file has the types of check-in. docs/reference/rules.md has the rules.
 
 const (
-	// DoorBytesMax is the maximum length of a door's name.
-	DoorBytesMax = 32
+	// DoorMax is the number of characters in a door's name, and DoorBytesMax that of its bytes.
+	DoorMax      = 32
+	DoorBytesMax = 3 * DoorMax
 	// ScansPerTicketMax and ScansPerEventMax limit the scans that a shard records. Refused scans may fill only half of
-	// each, and the event's limit does not apply to the first scan of a valid ticket.
+	// each; further ones get their verdict, but no record. The event's limit does not apply to the first scan of a valid
+	// ticket.
 	ScansPerTicketMax = 200
 	ScansPerEventMax  = 1 << 21
 	// UnknownScansMax limits an event's recorded scans of tickets that it does not have. Further ones get their verdict,
@@ -90,29 +92,35 @@ type Scan struct {
 	Out     bool      `cbor:",omitzero"`
 	At      time.Time // by the shard's wall clock or, if Offline, by the scanner's
 	Verdict Verdict
-	// Offline is true if the door has let the guest pass without asking the shard. Verdict then says whether the ticket
-	// was valid when the scan arrived, and is never ScanAlreadyIn or ScanNotIn.
+	// Offline is true if the door has let the guest pass without asking the shard. Verdict then says whether the code
+	// was valid at that time, or when the scan arrived. It is never ScanAlreadyIn or ScanNotIn.
 	Offline bool `cbor:",omitzero"`
 	Undone  bool `cbor:",omitzero"`
-	// Conflict is true if an offline door has admitted a ticket that is not valid, or if the ticket has entered twice
-	// without leaving in between. It can change when offline scans arrive or scans are undone.
+	// Earlier is true if the scan was made for the date from which the event was postponed. It counts for nothing.
+	Earlier bool `cbor:",omitzero"`
+	// GivenUp is true if the ticket entered offline, and was refunded, returned, moved or passed on before the scan arrived.
+	GivenUp bool `cbor:",omitzero"`
+	// Conflict is true for GivenUp, if an offline door has admitted a ticket that was not valid, or if the ticket has entered
+	// twice without leaving in between. It can change when offline scans arrive or scans are undone.
 	Conflict bool `cbor:",omitzero"`
 	// OtherDoor and OtherAt name the ticket's other entry, for ScanAlreadyIn and for a ticket that has entered twice.
 	OtherDoor string    `cbor:",omitzero"`
 	OtherAt   time.Time `cbor:",omitzero"`
 
-	// Known is true if the event has the ticket. Seat and Type are then its current ones.
-	Known bool           `cbor:",omitzero"`
-	Seat  SeatIndex      `cbor:",omitzero"`
-	Type  PriceTypeIndex `cbor:",omitzero"`
+	// Known is true if the event has the ticket. Seat and Type are then its current ones. InvoiceOpen is set only in
+	// the result of a command.
+	Known       bool           `cbor:",omitzero"`
+	Seat        SeatIndex      `cbor:",omitzero"`
+	Type        PriceTypeIndex `cbor:",omitzero"`
+	InvoiceOpen bool           `cbor:",omitzero"`
 }
 
 // Admitted reports whether the scan counts as an entry of its ticket.
-func (s *Scan) Admitted() bool { return s.Verdict == ScanWelcome && !s.Undone }
+func (s *Scan) Admitted() bool { return s.Verdict == ScanWelcome && !s.Undone && !s.Earlier }
 
 // Attendance counts who is in. It leaves out vouchers, except in Doors, and scans that were undone.
 type Attendance struct {
-	Tickets   int         // valid tickets
+	Tickets   int         // tickets that are valid, or have entered
 	Arrived   int         // tickets that have entered at least once
 	Inside    int         // tickets that are inside now
 	Conflicts int         // entries too many

@@ -4,7 +4,8 @@ import (
 	"time"
 )
 
-// This file decides whether a ticket enters. The scanner's door.js applies the same rule while it is offline.
+// This file decides whether a ticket enters. The scanner's verdict.js applies the same rule while it is offline, and
+// a test runs both on one table of cases.
 
 // Verdict is the answer to a scan.
 type Verdict uint8
@@ -62,15 +63,19 @@ type DoorTicket struct {
 	Status TicketStatus
 	// PassedOnVersion is the version that the ticket got when it was last passed on, or 0.
 	PassedOnVersion uint32 `cbor:",omitzero"`
+	InvoiceOpen     bool   `cbor:",omitzero"` // it enters, but is not paid for yet
 
 	Inside    bool      `cbor:",omitzero"` // these three are as in Ticket
 	Door      string    `cbor:",omitzero"`
 	ScannedAt time.Time `cbor:",omitzero"`
 }
 
-// AtDoor returns what a door may know of a ticket. ref comes from Order.TicketRef.
-func (t Ticket) AtDoor(ref TicketRef) DoorTicket {
-	return DoorTicket{Ref: ref, Seat: t.Seat, Type: t.Type, Extra: t.Extra, Status: t.Status,
+// AtDoor returns what a door may know of one of the order's tickets.
+func (o *Order) AtDoor(t Ticket) DoorTicket { return t.AtDoor(o.TicketRef(t), o.InvoiceOpen) }
+
+// AtDoor is Order.AtDoor for a caller that has no Order.
+func (t Ticket) AtDoor(ref TicketRef, invoiceOpen bool) DoorTicket {
+	return DoorTicket{Ref: ref, Seat: t.Seat, Type: t.Type, Extra: t.Extra, Status: t.Status, InvoiceOpen: invoiceOpen,
 		PassedOnVersion: t.PassedOnVersion, Inside: t.Inside, Door: t.Door, ScannedAt: t.ScannedAt}
 }
 

@@ -94,9 +94,12 @@ const (
 	// PartCredit is money that went back without a ticket, such as goodwill or a chargeback. It is booked as a discount.
 	// A positive one offsets earlier credit against a ticket that is refunded now.
 	PartCredit LedgerPartKind = 4
+	// PartRounding moves a few minor units between net and tax, and adds up to 0. With it, a credit note's tax fits its own
+	// sum, although each ticket has only a share of its order's tax.
+	PartRounding LedgerPartKind = 5
 )
 
-var ledgerPartKindNames = []string{"", "ticket", "order_fee", "kept_fees", "credit"}
+var ledgerPartKindNames = []string{"", "ticket", "order_fee", "kept_fees", "credit", "rounding"}
 
 func (k LedgerPartKind) String() string {
 	return enumName(ledgerPartKindNames, "ledger_part_kind_", uint8(k))
@@ -111,9 +114,12 @@ type RefundPreview struct {
 	Refused Outcome // why the refund would be refused, or 0
 	// Entry is what the refund would add to the ledger. Entry.AmountMinor is what the buyer would get. If the order is
 	// unpaid, that is 0 and there are no parts.
-	Entry       LedgerEntry
-	Tickets     []TicketNumber `cbor:",omitzero"` // the tickets that would be refunded
-	KeptMinor   int64          `cbor:",omitzero"` // what the organizer would keep of them
-	Currency    Currency
-	LogPosition LogPosition `cbor:"-"`
+	Entry     LedgerEntry
+	Tickets   []TicketNumber `cbor:",omitzero"` // the tickets that would be refunded
+	KeptMinor int64          `cbor:",omitzero"` // what the organizer would keep of them
+	// Of those tickets, Used have entered, so the refund needs command.Refund.EvenIfUsed. The guests of Inside have not left,
+	// so their seats would be blocked. Friends hold those of PassedOn.
+	Used, Inside, PassedOn []TicketNumber `cbor:",omitempty"`
+	Currency               Currency
+	LogPosition            LogPosition `cbor:"-"`
 }

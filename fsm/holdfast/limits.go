@@ -76,8 +76,12 @@ const (
 	// characters that Stripe allows for a value of metadata.
 	PurchaseBytesMax = 375
 
-	// NameBytesMax is the maximum length of the names of events, sections, tiers, allocations and rows.
+	// NameBytesMax is the maximum length of names that programs use, such as those of events and organizations.
 	NameBytesMax = 64
+
+	// LabelMax is the number of characters in a name that people read, such as that of a section, a row or a tier.
+	LabelMax      = 64
+	LabelBytesMax = 4 * LabelMax
 )
 
 // Compile-time check: the largest Block command fits CommandBytesMax.

@@ -101,6 +101,7 @@ type FailedRefund struct {
 type ManualRefund struct {
 	At          time.Time // when the refund was recorded, by the shard's wall clock
 	AmountMinor int64
+	Way         PaymentWay
 	Author      string // who recorded it; as in the audit log
 	Reference   string
 }
@@ -139,6 +140,43 @@ func ParseStaffSaleKind(name string) (SaleKind, error) {
 	}
 	return 0, &Error{Kind: Invalid, Field: "by",
 		Message: fmt.Sprintf("%.40q is no way of payment: use cash, card, invoice or complimentary", name)}
+}
+
+// PaymentWay says how money moves between staff and a customer. It need not be the way in which the order was sold.
+type PaymentWay uint8
+
+// The ways. The numbers are stored and sent on the wire.
+const (
+	InCash     PaymentWay = 1
+	ByCard     PaymentWay = 2 // on the venue's own terminal
+	ByTransfer PaymentWay = 3
+)
+
+var paymentWayNames = []string{"", "cash", "card", "transfer"}
+
+func (w PaymentWay) String() string { return enumName(paymentWayNames, "payment_way_", uint8(w)) }
+
+// MarshalText returns the way's name, such as cash.
+func (w PaymentWay) MarshalText() ([]byte, error) { return []byte(w.String()), nil }
+
+// ParsePaymentWay is the inverse of String; the empty name gives 0. Its error is of kind Invalid, for the field "by".
+func ParsePaymentWay(name string) (PaymentWay, error) {
+	if i := slices.Index(paymentWayNames, name); i >= 0 {
+		return PaymentWay(i), nil
+	}
+	return 0, &Error{Kind: Invalid, Field: "by",
+		Message: fmt.Sprintf("%.40q is no way of payment: use cash, card or transfer", name)}
+}
+
+// UsualWay returns how staff pay out a refund of such a sale, unless they say otherwise.
+func (k SaleKind) UsualWay() PaymentWay {
+	switch k {
+	case SoldForCash:
+		return InCash
+	case SoldByCard:
+		return ByCard
+	}
+	return ByTransfer
 }
 
 // StaffBuyer returns the buyer of a hold that staff have made for a customer. Each such hold has a buyer of its own.

@@ -293,6 +293,8 @@ const (
 	TransferLimit Outcome = 207
 	// ReturnTooEarly: the order's payment is not captured yet, so it could still fail.
 	ReturnTooEarly Outcome = 208
+	// ReturnUnsellable: the public could not buy the ticket's seat, so its buyer would wait for a refund in vain.
+	ReturnUnsellable Outcome = 209
 	// MoveNotAllowed: the tickets cannot move to the other date. A friend holds one of them, the new seats and extras are
 	// not as many, the dates differ in their currency, or a date has had too many moves.
 	MoveNotAllowed Outcome = 151
@@ -321,7 +323,7 @@ func Outcomes() []Outcome {
 		PaymentInUse, InvoiceRefused, OrderUnknown, InvoiceNotOpen, OrderNotPaid, OrderDisputed, DisputeAlreadyWon,
 		SeatNotInOrder, EffectNotFound, RestoreEpochStale, OrderWithoutMail, RefundPending, RefundTooLarge, LedgerFull,
 		ReturnNotAllowed, ScanNotFound, ScanIDReused, ScansFull, TransferEnded, TicketChanged, TransferNotAllowed,
-		TicketNotValid, TicketUsed, TransferPending, TransferLimit, ReturnTooEarly, MoveNotAllowed, SeatTaken,
+		TicketNotValid, TicketUsed, TransferPending, TransferLimit, ReturnTooEarly, ReturnUnsellable, MoveNotAllowed, SeatTaken,
 	}
 }
 
@@ -601,6 +603,10 @@ var outcomeTexts = map[Outcome]outcomeText{
 	MoveNotAllowed: {
 		"move_not_allowed",
 		"a friend holds one of the tickets, the new seats are not as many as the tickets, or the date cannot take them; nothing was changed: recall the ticket, or choose one seat for each",
+	},
+	ReturnUnsellable: {
+		"return_unsellable",
+		"this seat is not sold to the public, so nobody could buy it; the ticket stays valid: ask the organizer",
 	},
 	ReturnTooEarly: {
 		"return_too_early",

@@ -127,6 +127,7 @@ const pinnedOutcomes = `
 206 transfer_pending
 207 transfer_limit
 208 return_too_early
+209 return_unsellable
 151 move_not_allowed
 60 seat_taken
 `

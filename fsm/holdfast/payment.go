@@ -237,12 +237,27 @@ const (
 
 	NotificationDateChanged NotificationReason = 19 // tickets have moved to another date; the new order gets the mail
 	NotificationMessage     NotificationReason = 20 // the organizer writes to the holders of the event
+
+	NotificationInvoiced    NotificationReason = 21 // sold with an open invoice; the tickets are valid, and money is owed
+	NotificationDisputeWon  NotificationReason = 22 // the bank has decided for the organizer; the tickets are valid again
+	NotificationDisputeLost NotificationReason = 23 // the bank has taken the money back; the tickets stay invalid
+
+	// Only webhooks get the following.
+	NotificationCaptured       NotificationReason = 24 // the provider has charged the buyer
+	NotificationInvoicePaid    NotificationReason = 25
+	NotificationRefundGranted  NotificationReason = 26 // its tickets are invalid; NotificationRefunded follows
+	NotificationRefundFailed   NotificationReason = 27
+	NotificationRefundRetried  NotificationReason = 28
+	NotificationDetailsChanged NotificationReason = 29 // the buyer's name, address or answers
+	NotificationErased         NotificationReason = 30 // the buyer's personal data
+	NotificationOfferWithdrawn NotificationReason = 31 // a ticket is no longer offered to a friend
 )
 
 var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancelled", "disputed",
 	"moved", "event_cancelled", "postponed", "offered", "venue_changed", "event_changed", "address_changed",
 	"transfer_offered", "ticket_received", "passed_on", "recalled", "returned", "return_withdrawn", "date_changed",
-	"message"}
+	"message", "invoiced", "dispute_won", "dispute_lost", "captured", "invoice_paid", "refund_granted", "refund_failed",
+	"refund_retried", "details_changed", "erased", "offer_withdrawn"}
 
 func (t NotificationReason) String() string {
 	return enumName(notificationReasonNames, "notification_reason_", uint8(t))
@@ -253,6 +268,7 @@ type Affected struct {
 	Orders  int64   // orders with a ticket that is not refunded
 	Mails   int64   // those of them that have a mail address
 	Holders int64   // the addresses of buyers and friends who hold a ticket; those of erased people do not count
+	Entered int64   // tickets of those orders that have entered
 	Example OrderID // one of the orders, with an address if any has one; zero if there are none
 	// What a cancellation would refund through the payment provider, and what the organizer would have to return by
 	// hand. Both are in minor units of the event's currency.

@@ -37,6 +37,9 @@ type Ticket struct {
 	PassedOnVersion uint32 `cbor:",omitzero"`
 }
 
+// Used reports whether the ticket has entered, even if it has left again.
+func (t Ticket) Used() bool { return !t.ScannedAt.IsZero() }
+
 // Valid reports whether the ticket can be used.
 func (t Ticket) Valid() bool { return t.Status == TicketValid }
 

@@ -10,19 +10,21 @@ import (
 // CashierTotal is what one cashier has sold and paid out in one way of payment and one currency.
 type CashierTotal struct {
 	Cashier  string            `json:"cashier"` // as in holdfast.Order.Cashier
-	By       string            `json:"by"`      // the name of a holdfast.SaleKind, such as cash
+	By       string            `json:"by"`      // cash, card, transfer, invoice or complimentary
 	Currency holdfast.Currency `json:"currency"`
 	Orders   int               `json:"orders"`
 	Tickets  int               `json:"tickets"`
 	// SoldMinor is the total of those orders at their sale. It includes invoices that are open, or were cancelled later.
 	SoldMinor int64 `json:"sold_minor"`
-	// RefundedMinor is what this cashier paid out, no matter who sold the orders, or when. It includes what was cancelled
+	// CollectedMinor is what this cashier took in this way for invoices that were open.
+	CollectedMinor int64 `json:"collected_minor"`
+	// RefundedMinor is what this cashier paid out in this way, no matter who sold the orders, or when. It includes what was cancelled
 	// or refunded of the open invoices that this cashier sold.
 	RefundedMinor int64 `json:"refunded_minor"`
 }
 
-// NetMinor returns what was sold less what was paid out. For cash, that is how much the drawer has gained.
-func (t CashierTotal) NetMinor() int64 { return t.SoldMinor - t.RefundedMinor }
+// NetMinor returns what was sold and collected, less what was paid out. For cash, that is how much the drawer has gained.
+func (t CashierTotal) NetMinor() int64 { return t.SoldMinor + t.CollectedMinor - t.RefundedMinor }
 
 // Takings has the totals of cashiers, sorted by cashier, currency and way of payment.
 type Takings []CashierTotal
@@ -40,5 +42,6 @@ func (all *Takings) Add(t CashierTotal) {
 	sum.Orders = sum.Orders + t.Orders
 	sum.Tickets = sum.Tickets + t.Tickets
 	sum.SoldMinor = sum.SoldMinor + t.SoldMinor
+	sum.CollectedMinor += t.CollectedMinor
 	sum.RefundedMinor = sum.RefundedMinor + t.RefundedMinor
 }

@@ -30,4 +30,3 @@ checkout:
       uses: 100
     - hash: promo_37df7a0a1006ff94b1fa36c1e259368c
       amount: "5.00"
-notify: true

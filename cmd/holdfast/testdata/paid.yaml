@@ -19,4 +19,3 @@ checkout:
   promos:
     - {code: EARLY, percent: 10.5, uses: 100}
     - {code: friends, amount: "5.00"}
-notify: true

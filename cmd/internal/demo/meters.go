@@ -110,6 +110,9 @@ func (d *demonstration) readMemory(ctx context.Context) (m memory, err error) {
 		size, _ := strconv.ParseInt(string(found[1]), 10, 64)
 		m.frontends += size
 	}
+	if d.company != nil { // to rebuild its year from the archive takes as long as to play half of it
+		return m, nil
+	}
 	m.state, err = d.stateBytes(ctx)
 	return m, err
 }

@@ -166,7 +166,8 @@ func (d *demonstration) pendingPayments(ctx context.Context) (pending int, err e
 		if err != nil {
 			return 0, err
 		}
-		if effect.Kind != holdfast.EffectReceipt && effect.Kind != holdfast.EffectNotify {
+		// A company's past has refunds that wait for staff.
+		if effect.Event.ID == d.event.ID && effect.Kind != holdfast.EffectReceipt && effect.Kind != holdfast.EffectNotify {
 			pending++
 		}
 	}

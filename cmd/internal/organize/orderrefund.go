@@ -34,4 +34,10 @@ func drawRefundPreview(w io.Writer, o organizer.RefundPreview) {
 	console.Row(w, "the buyer would get", console.Money(o.Amount))
 	console.Row(w, "you would keep", console.Minor(o.KeptMinor, o.Amount.Currency))
 	console.Row(w, "tickets to refund", cmp.Or(strings.Join(o.Tickets, " "), "none"))
+	if len(o.Used) > 0 {
+		console.Row(w, "have entered", strings.Join(o.Used, " ")+"; this needs --even-if-used")
+	}
+	if len(o.PassedOn) > 0 {
+		console.Row(w, "held by friends", strings.Join(o.PassedOn, " "))
+	}
 }

@@ -142,9 +142,10 @@ func orderTakings(a *cli.App) *command {
 }
 
 func drawTakings(w io.Writer, o organizer.Takings) {
-	console.Row(w, "CASHIER", "BY", "ORDERS", "TICKETS", "SOLD", "PAID OUT", "NET")
+	console.Row(w, "CASHIER", "BY", "ORDERS", "TICKETS", "SOLD", "COLLECTED", "PAID OUT", "NET")
 	for _, t := range o.Totals {
 		console.Row(w, t.Cashier, t.By, t.Orders, t.Tickets, console.Minor(t.SoldMinor, t.Currency),
-			console.Minor(t.RefundedMinor, t.Currency), console.Minor(t.NetMinor(), t.Currency))
+			console.Minor(t.CollectedMinor, t.Currency), console.Minor(t.RefundedMinor, t.Currency),
+			console.Minor(t.NetMinor(), t.Currency))
 	}
 }

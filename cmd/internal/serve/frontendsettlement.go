@@ -126,7 +126,7 @@ func (f *frontendFlags) openProvider(cmd *cobra.Command, log *slog.Logger) (paym
 func (f *frontendFlags) startWorker(
 	cmd *cobra.Command, c *client.Client, p payment.Provider, sender mail.Sender,
 ) (stop func(), err error) {
-	handlers, closeHandlers, err := f.effectHandlers(cmd.Context(), c, sender)
+	handlers, hooks, err := f.effectHandlers(cmd.Context(), c, sender)
 	if err != nil {
 		return nil, err
 	}
@@ -136,11 +136,12 @@ func (f *frontendFlags) startWorker(
 		Name:           f.Name,
 		RateLimits:     f.provider.Limits(p),
 		Handlers:       handlers,
+		PrepareShard:   hooks.SubscribeShard,
 		Logger:         f.Logger,
 		ReconcileEvery: f.reconcileEvery,
 	})
 	if err != nil {
-		closeHandlers()
+		hooks.Close()
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(cmd.Context()))
@@ -162,7 +163,7 @@ func (f *frontendFlags) startWorker(
 		cancel()
 		running.Wait()
 		worker.Close()
-		closeHandlers()
+		hooks.Close()
 	}, nil
 }
 
@@ -227,7 +228,7 @@ func (f *frontendFlags) openMailSender(cmd *cobra.Command) (mail.Sender, error) 
 // no mail server or webhook is configured, the handler just marks each task as done, so that tasks do not pile up.
 func (f *frontendFlags) effectHandlers(
 	ctx context.Context, c *client.Client, sender mail.Sender,
-) (_ map[holdfast.EffectKind]settlement.EffectHandler, closeAll func(), err error) {
+) (_ map[holdfast.EffectKind]settlement.EffectHandler, _ *webhook.Webhooks, err error) {
 	signer, err := f.Secret.TicketSigner(ctx, c)
 	if err != nil {
 		return nil, nil, err
@@ -270,7 +271,7 @@ func (f *frontendFlags) effectHandlers(
 	return map[holdfast.EffectKind]settlement.EffectHandler{
 		holdfast.EffectReceipt: receipts.Handle,
 		holdfast.EffectNotify:  hooks.Handle,
-	}, hooks.Close, nil
+	}, hooks, nil
 }
 
 // browserSettings returns the payment provider's settings that are sent to browsers, such as the publishable key.

@@ -72,6 +72,27 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 		linkText:   locale.Message("View my tickets"),
 		paragraphs: []string{locale.Message("Thank you for your order. Your tickets are ready.")},
 	},
+	holdfast.NotificationInvoiced: {
+		subject:  locale.Message("Your tickets and invoice for {title}"),
+		linkText: locale.Message("View my tickets"),
+		paragraphs: []string{
+			locale.Message("Thank you for your order. Your tickets are ready, but the invoice is not paid yet. Please pay it."),
+		},
+	},
+	holdfast.NotificationDisputeWon: {
+		subject:  locale.Message("Your tickets for {title} are no longer on hold"),
+		linkText: locale.Message("View my order"),
+		paragraphs: []string{
+			locale.Message("The dispute about your payment has ended, and the payment stands. Tickets that were on hold are valid again."),
+		},
+	},
+	holdfast.NotificationDisputeLost: {
+		subject:  locale.Message("Your tickets for {title} are no longer valid"),
+		linkText: locale.Message("View my order"),
+		paragraphs: []string{
+			locale.Message("Your bank has taken the payment back, so your tickets are no longer valid."),
+		},
+	},
 	holdfast.NotificationRefunded: {
 		subject:  locale.Message("Your refund for {title}"),
 		linkText: locale.Message("View my order"),
@@ -226,7 +247,9 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 	v.Where = eventinfo.Where(data.Spec)
 	d := &data.Spec.Details
 	v.Performers = strings.Join(d.Performers, ", ")
-	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationTicketReceived {
+	isNew := reason == holdfast.NotificationPaid || reason == holdfast.NotificationInvoiced ||
+		reason == holdfast.NotificationTicketReceived
+	if isNew {
 		v.About = strings.TrimSpace(d.Description)
 		v.AboutHTML = eventinfo.HTML(d.Description)
 		v.Note = data.brand.Look(tr).OrderNote
@@ -239,8 +262,7 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 	if message, err = render(v); err != nil {
 		return message, err
 	}
-	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationTicketReceived ||
-		reason == holdfast.NotificationPostponed || reason == holdfast.NotificationDateChanged ||
+	if isNew || reason == holdfast.NotificationPostponed || reason == holdfast.NotificationDateChanged ||
 		reason == holdfast.NotificationVenueChanged ||
 		reason == holdfast.NotificationEventChanged {
 		// People share calendar entries, so the entry links to the event page. A link to the order would give others

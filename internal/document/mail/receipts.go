@@ -123,7 +123,7 @@ func (r *Receipts) composeForBuyer(_ context.Context, n ordersummary.Notificatio
 
 // reasonsWithTickets are the mails that have the tickets as a PDF, because what is printed on them is new.
 var reasonsWithTickets = []holdfast.NotificationReason{
-	holdfast.NotificationPaid, holdfast.NotificationMoved, holdfast.NotificationPostponed,
+	holdfast.NotificationPaid, holdfast.NotificationInvoiced, holdfast.NotificationMoved, holdfast.NotificationPostponed,
 	holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged,
 	holdfast.NotificationTicketReceived, holdfast.NotificationRecalled, holdfast.NotificationDateChanged,
 }

@@ -101,6 +101,7 @@ func Order(o *holdfast.Order, buyer person.Person, holders map[holdfast.Transfer
 			At:          formatTime(r.At),
 			AmountMinor: r.AmountMinor,
 			Author:      apikey.AuthorLabel(r.Author),
+			By:          r.Way.String(),
 			Reference:   r.Reference,
 		})
 	}

@@ -22,6 +22,8 @@ func (req *request) refundRequest(id holdfast.OrderID) (refund organizer.RefundR
 		Tickets:         req.PostForm["ticket"],
 		KeepSeats:       req.PostFormValue("resell") == "",
 		ManualReference: strings.TrimSpace(req.PostFormValue("reference")),
+		By:              req.PostFormValue("by"),
+		EvenIfUsed:      req.PostFormValue("used") != "",
 	}
 	if req.PostFormValue("fees") != "" {
 		refund.Reason = holdfast.RefundOrganizer.String()
@@ -52,7 +54,7 @@ func (d *Dashboard) previewRefund(req *request) error {
 		orderView
 		Preview organizer.RefundPreview
 		Form    url.Values
-	}{orderView: req.orderView(o), Form: req.fields("ticket", "amount", "resell", "fees", "reference")}
+	}{orderView: req.orderView(o), Form: req.fields("ticket", "amount", "resell", "fees", "reference", "by")}
 	refund, err := req.refundRequest(o.ID)
 	if err == nil {
 		page.Preview, err = organizer.PreviewRefund.Call(req.Context(), req.caller(), refund)

@@ -427,9 +427,9 @@ type cashierDay struct {
 }
 
 type cashierTotal struct {
-	By                 string
-	Orders, Tickets    int
-	Sold, PaidOut, Net holdfast.Money
+	By                            string
+	Orders, Tickets               int
+	Sold, Collected, PaidOut, Net holdfast.Money
 }
 
 func (d *Dashboard) takingsPage(req *request) error {
@@ -449,7 +449,7 @@ func (d *Dashboard) takingsPage(req *request) error {
 		}
 		money := func(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: minor, Currency: t.Currency} }
 		cashiers[at].Totals = append(cashiers[at].Totals, cashierTotal{req.PaidBy(t.By), t.Orders, t.Tickets,
-			money(t.SoldMinor), money(t.RefundedMinor), money(t.NetMinor())})
+			money(t.SoldMinor), money(t.CollectedMinor), money(t.RefundedMinor), money(t.NetMinor())})
 	}
 	return req.render("takings", map[string]any{"Day": takings.Day, "Cashiers": cashiers})
 }
@@ -457,12 +457,16 @@ func (d *Dashboard) takingsPage(req *request) error {
 // InvoiceDue returns what is still to be paid of the order's invoice, in minor units.
 func (o orderView) InvoiceDue() int64 { return o.InvoiceDueMinor() }
 
+// HasEntered reports whether a ticket of the order that is not refunded has entered.
+func (o orderView) HasEntered() bool {
+	return slices.ContainsFunc(o.Order.Tickets, func(t holdfast.Ticket) bool { return t.Used() && !t.Refunded })
+}
+
 func settleInvoice(req *request, id holdfast.OrderID) (message string, err error) {
-	op := organizer.MarkInvoicePaid
-	message = "Recorded: the invoice is paid."
 	if req.PostFormValue("cancel") != "" {
-		op = organizer.CancelInvoice
-		message = "The order is cancelled, and its seats are on sale again."
+		return "The order is cancelled, and its seats are on sale again.", call(req, organizer.CancelInvoice,
+			organizer.InvoiceCancellation{OrderAction: req.orderAction(id), EvenIfUsed: req.PostFormValue("used") != ""})
 	}
-	return message, call(req, op, req.orderAction(id))
+	return "Recorded: the invoice is paid.", call(req, organizer.MarkInvoicePaid,
+		organizer.InvoicePayment{OrderAction: req.orderAction(id), By: req.PostFormValue("by")})
 }

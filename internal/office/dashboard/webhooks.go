@@ -7,8 +7,6 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
@@ -18,8 +16,7 @@ type webhooksPage struct {
 	Webhooks   []organizer.Webhook
 	Chosen     *organizer.Webhook // nil on the page that lists them
 	Deliveries []organizer.Delivery
-	Secret     string                   // of the webhook that was just created
-	Silent     []organizer.EventSummary // events that are not over, and do not send to webhooks
+	Secret     string // of the webhook that was just created
 }
 
 // webhooksPage lists the webhooks or shows one. A new secret is shown in the response to its form, so that it is in no
@@ -73,10 +70,6 @@ func (d *Dashboard) webhooksPage(req *request) (err error) {
 		page.Deliveries = deliveries.Items
 	} else if id != "" {
 		return apierror.NotFound("webhook")
-	} else if len(list.Items) > 0 {
-		if page.Silent, err = d.silentEvents(req); err != nil {
-			return err
-		}
 	}
 	if action == "save" && len(page.Failed) > 0 {
 		page.fill(req.PostForm)
@@ -95,13 +88,6 @@ func (d *Dashboard) changeWebhooks(req *request, page *webhooksPage) (notice, er
 		sent, err := organizer.Redeliver.Call(req.Context(), req.caller(),
 			organizer.DeliveryRef{Webhook: id, Delivery: req.PostFormValue("delivery")})
 		return notice{Text: "Sent again. " + deliveryResult(sent) + ".", Failed: !sent.Delivered}, err
-	case "notify":
-		for _, name := range req.PostForm["event"] {
-			if err := req.switchOnWebhooks(name); err != nil {
-				return notice{}, err
-			}
-		}
-		return notice{Text: "These events now send their orders to your webhooks."}, nil
 	}
 	settings := organizer.WebhookSettings{URL: req.PostFormValue("url"), Topics: req.PostForm["topics"],
 		PersonalData: req.PostFormValue("personal_data") != ""}
@@ -114,21 +100,6 @@ func (d *Dashboard) changeWebhooks(req *request, page *webhooksPage) (notice, er
 	return notice{}, err
 }
 
-// switchOnWebhooks adds "notify: true" to an event's file.
-func (req *request) switchOnWebhooks(event string) error {
-	const line = "\nnotify: true\n"
-	e, err := organizer.ExportEvent.Call(req.Context(), req.caller(), organizer.EventRef{Event: event})
-	if err != nil || strings.Contains(e.File, line) {
-		return err
-	}
-	return call(req, organizer.UpdateEvent,
-		organizer.EventUpdate{
-			EventAction: organizer.EventAction{Event: event},
-			Version:     e.Version,
-			EventFile:   organizer.EventFile{File: e.File + line},
-		})
-}
-
 // newestEvents returns a page of the newest events of req.User's organization. It adds the named one if that is older.
 func (req *request) newestEvents(name string) ([]organizer.EventSummary, error) {
 	newest, err := organizer.ListEvents.Call(req.Context(), req.caller(),
@@ -139,17 +110,6 @@ func (req *request) newestEvents(name string) ([]organizer.EventSummary, error) 
 	}
 	named, err := organizer.ListEvents.Call(req.Context(), req.caller(), organizer.EventsRequest{Name: name})
 	return append(newest.Items, named.Items...), err
-}
-
-// silentEvents returns those of the next events that can still have orders, and do not send them to webhooks.
-func (d *Dashboard) silentEvents(req *request) (silent []organizer.EventSummary, err error) {
-	coming, err := pagedata.Events.Call(req.Context(), req.caller(), req.comingEvents(eventsPerPage))
-	for _, listed := range coming.Events {
-		if e := listed.Event; e != nil && !e.Spec.Notify && !listed.Finished && e.Sale != holdfast.SaleClosed {
-			silent = append(silent, organizer.EventSummary{Name: e.Name, Title: e.Spec.Title})
-		}
-	}
-	return silent, err
 }
 
 // deliveryResult says in a sentence, without its full stop, how the last try ended.

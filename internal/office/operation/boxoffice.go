@@ -17,25 +17,31 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 func init() {
 	handle(organizer.Sell, sell)
-	handleChange(organizer.MarkInvoicePaid, func(c *Call, in *organizer.OrderAction) error {
+	handleChange(organizer.MarkInvoicePaid, func(c *Call, in *organizer.InvoicePayment) error {
+		way, err := holdfast.ParsePaymentWay(in.By)
+		if err != nil {
+			return err
+		}
 		o, err := c.Order(in.Order)
 		if err != nil {
 			return err
 		}
-		return c.send(&command.MarkInvoicePaid{Order: o.ID})
+		return c.send(&command.MarkInvoicePaid{Order: o.ID, Way: way})
 	}, showOrder)
-	handleChange(organizer.CancelInvoice, func(c *Call, in *organizer.OrderAction) error {
+	handleChange(organizer.CancelInvoice, func(c *Call, in *organizer.InvoiceCancellation) error {
 		o, err := c.Order(in.Order)
 		if err != nil {
 			return err
 		}
-		return c.send(&command.CancelInvoice{Order: o.ID})
+		return explainUsed(c.send(&command.CancelInvoice{Order: o.ID, EvenIfUsed: in.EvenIfUsed}))
 	}, showOrder)
 	handle(organizer.GetTakings, takings)
 }
@@ -123,9 +129,15 @@ func Selections(s *organizer.Selection) (all []client.Selection) {
 // the sale was the same.
 func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *holdfast.Hold) (err error) {
 	sale := client.SellRequest{Event: c.Event.EventRef, Hold: h.ID, SaleKind: by, Amount: h.Total(),
-		Payment: strings.TrimSpace(in.Reference), InvoiceOpen: by == holdfast.SoldByInvoice && !in.Paid}
+		Payment: strings.TrimSpace(in.Reference), InvoiceOpen: by == holdfast.SoldByInvoice && !in.Paid,
+		WithoutFees: in.WithoutFees}
 	customer := person.Person{Name: strings.TrimSpace(in.Name), Mail: strings.TrimSpace(in.Mail)}
 	isSold := h.State == holdfast.HoldSold
+	if in.WithoutFees {
+		if sale.Amount, err = c.totalWithoutFees(h); err != nil {
+			return err
+		}
+	}
 	if !isSold {
 		if in.TotalMinor != nil && *in.TotalMinor != sale.Amount.AmountMinor {
 			return notSold("total_minor", "the tickets cost %s %s now", sale.Amount.Decimal(),
@@ -160,6 +172,16 @@ func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *hold
 	sale.IdempotencyKey = fmt.Sprint(by, sale.Amount, sale.Payment, sale.InvoiceOpen, sale.MailHash)
 	_, err = c.Client.Sell(c, sale)
 	return err
+}
+
+// totalWithoutFees returns what a hold costs without the event's fees or, if it is sold, what it was sold for.
+func (c *Call) totalWithoutFees(h *holdfast.Hold) (holdfast.Money, error) {
+	if h.State == holdfast.HoldSold {
+		o, err := c.DataClient.GetOrder(c, c.Event.EventRef, h.ID.Order())
+		return o.Amount, err
+	}
+	quote, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Quote, query.QuoteRequest{Hold: h.ID, WithoutFees: true})
+	return quote.Total, err
 }
 
 // checkAnswers returns the answers of a sale for the given seats. Its error lists the event's questions.

@@ -86,6 +86,9 @@ func scanTicket(c *Call, in *organizer.ScanRequest) (out organizer.Scan, err err
 // sendScan sends a command about a scan, and returns the scan's record. With an error, the result has only the id.
 func (c *Call) sendScan(id holdfast.ScanID, cmd command.Command) (organizer.Scan, error) {
 	result, err := conn.Of(c.Client).Submit(c, c.Event.EventRef, cmd)
+	if errors.Is(err, holdfast.ScansFull) && result.Scan != nil { // a refusal needs no record
+		err = nil
+	}
 	if err != nil || result.Scan == nil {
 		return newScan(c.Event, holdfast.Scan{ID: id}), err
 	}
@@ -115,6 +118,14 @@ func newScan(e *view.Event, s holdfast.Scan) organizer.Scan {
 		Message: VerdictTexts[s.Verdict].Title, Ticket: s.Ticket.String(), Door: s.Door, Out: s.Out, At: s.At,
 		Offline: s.Offline, Undone: s.Undone, Conflict: s.Conflict, OtherDoor: s.OtherDoor, OtherAt: s.OtherAt}
 	out.Author = apikey.AuthorLabel(s.Author)
+	out.Earlier = s.Earlier
+	out.InvoiceOpen = s.InvoiceOpen
+	switch {
+	case s.GivenUp:
+		out.Message = "Entered, and was then refunded, returned, moved or passed on"
+	case s.InvoiceOpen && s.Verdict == holdfast.ScanWelcome:
+		out.Message = "Welcome, but the invoice is not paid"
+	}
 	if s.Known {
 		out.Seat = e.Layout.Label(s.Seat)
 		if !e.Layout.IsExtra(s.Seat) {

@@ -66,7 +66,8 @@ func encodeDoorList(list organizer.DoorList, e *view.Event, tickets []holdfast.D
 
 func newDoorTicket(e *view.Event, t holdfast.DoorTicket) organizer.DoorTicket {
 	out := organizer.DoorTicket{Ticket: t.Ref.String(), Check: t.Ref.Check, Version: t.Ref.Version,
-		PassedOnVersion: t.PassedOnVersion, Voucher: t.Extra, Seat: e.Layout.Label(t.Seat)}
+		PassedOnVersion: t.PassedOnVersion, Voucher: t.Extra, InvoiceOpen: t.InvoiceOpen,
+		Seat: e.Layout.Label(t.Seat)}
 	if !t.Extra {
 		out.PriceType = e.Layout.PriceType(t.Type)
 	}

@@ -75,6 +75,9 @@ func markRefunded(c *Call, in *organizer.ManualRefundRequest) error {
 		return apierror.Invalid("reference", "give the reference of the transfer, at most %d bytes; nothing was changed",
 			command.ReferenceBytesMax)
 	}
-	_, err = conn.Of(c.Client).Submit(c, c.Event.EventRef, &command.MarkRefunded{Effect: effect, Reference: reference})
-	return err
+	way, err := holdfast.ParsePaymentWay(in.By)
+	if err != nil {
+		return err
+	}
+	return c.send(&command.MarkRefunded{Effect: effect, Reference: reference, Way: way})
 }

@@ -30,9 +30,7 @@ func init() {
 		for _, result := range eventcheck.Run(c, c.Client, c.Event, c.Members, nil, c.now()) {
 			out.Checks = append(out.Checks, organizer.Check(result))
 		}
-		advice, err := c.checkWebhooks()
-		out.Checks = append(out.Checks, advice...)
-		return out, err
+		return out, nil
 	})
 	handle(organizer.DeleteEvent, func(c *Call, _ *organizer.EventRef) (organizer.None, error) {
 		return organizer.None{}, eventplan.Delete(c, c.Client, c.Event.EventRef)

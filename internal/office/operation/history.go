@@ -68,6 +68,7 @@ var historyTexts = map[string]string{
 	"chargeback":        "Dispute lost: the bank took the money back",
 	"invoice_paid":      "Invoice paid",
 	"invoice_cancelled": "Invoice cancelled",
+	"cancelled":         "Cancelled, because it was not paid in time",
 	"mail_requested":    "Tickets requested again",
 	"mail_sent":         "Mail to the buyer",
 	"mail_failed":       "Mail could not be delivered",
@@ -93,6 +94,7 @@ var historyTexts = map[string]string{
 // mailTexts says what a mail was about, where the name of its reason does not.
 var mailTexts = map[holdfast.NotificationReason]string{
 	holdfast.NotificationPaid:           "tickets",
+	holdfast.NotificationInvoiced:       "tickets and invoice",
 	holdfast.NotificationRefunded:       "refund",
 	holdfast.NotificationUnpaid:         "payment failed",
 	holdfast.NotificationCancelled:      "order cancelled",

@@ -271,8 +271,8 @@ func TestInterruptedChangesOfAnOrderHappenOnce(t *testing.T) {
 		}).Code}
 	}
 	order := sell("Stalls/A/1", "Stalls/A/2")
-	s.interrupt(stepOf(organizer.MarkInvoicePaid, order))
-	s.interrupt(stepOf(organizer.CancelInvoice, sell("Stalls/B/1")))
+	s.interrupt(stepOf(organizer.MarkInvoicePaid, organizer.InvoicePayment{OrderAction: order}))
+	s.interrupt(stepOf(organizer.CancelInvoice, organizer.InvoiceCancellation{OrderAction: sell("Stalls/B/1")}))
 	s.interrupt(stepOf(organizer.MailOrder, order))
 	s.interrupt(stepOf(organizer.MailHolders, holderMail("gala", "Rain")),
 		stepOf(organizer.MailHolders, holderMail("gala", "Sun")))

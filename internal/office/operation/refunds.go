@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -20,8 +21,17 @@ func init() {
 		if err != nil {
 			return err
 		}
-		return c.send(refund)
+		return explainUsed(c.send(refund))
 	}, showOrder)
+}
+
+// explainUsed tells staff how to decide about tickets that have entered.
+func explainUsed(err error) error {
+	if refusal, ok := errors.AsType[*holdfast.Refusal](err); ok && refusal.Outcome == holdfast.TicketUsed {
+		refusal.Field = "even_if_used"
+		refusal.Reason = "a ticket of this order has entered; look at the order, and say so if you mean that ticket too"
+	}
+	return err
 }
 
 // refundOf returns the command for a request. It reads the order only to find the tickets or seats that the request names.
@@ -35,7 +45,11 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (*command.Refund, error) {
 			return nil, err
 		}
 	}
-	cmd := &command.Refund{Order: o.ID, Reason: holdfast.RefundBuyer, ManualReference: in.ManualReference}
+	cmd := &command.Refund{Order: o.ID, Reason: holdfast.RefundBuyer, ManualReference: in.ManualReference,
+		EvenIfUsed: in.EvenIfUsed}
+	if cmd.Way, err = holdfast.ParsePaymentWay(in.By); err != nil {
+		return nil, err
+	}
 	cmd.NoTickets = !in.All && !named
 	cmd.ReturnSeats = !cmd.NoTickets && !in.KeepSeats
 	if in.AmountMinor != nil {
@@ -107,8 +121,15 @@ func previewRefund(c *Call, in *organizer.RefundRequest) (out organizer.RefundPr
 		}
 		out.Parts = append(out.Parts, shown)
 	}
-	for _, number := range p.Tickets {
-		out.Tickets = append(out.Tickets, ordersummary.TicketName(o.Code, number))
+	names := func(numbers []holdfast.TicketNumber) (all []string) {
+		for _, number := range numbers {
+			all = append(all, ordersummary.TicketName(o.Code, number))
+		}
+		return all
 	}
+	out.Tickets = append(out.Tickets, names(p.Tickets)...)
+	out.Used = names(p.Used)
+	out.Inside = names(p.Inside)
+	out.PassedOn = names(p.PassedOn)
 	return out, nil
 }

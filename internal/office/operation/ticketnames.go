@@ -53,7 +53,7 @@ func seatsOfTickets(o *holdfast.Order, names []string) (seats []holdfast.SeatInd
 		case t.Status == holdfast.TicketMoved:
 			return nil, invalidOrder("ticket",
 				"ticket %s has moved to another date: use its new order; nothing was changed", name)
-		case t.SeatReturned && t.Status != holdfast.TicketReturned:
+		case t.Refunded, t.SeatReturned && t.Status != holdfast.TicketReturned:
 			return nil, invalidOrder("ticket", "ticket %s is already refunded; nothing was changed", name)
 		}
 		seats = append(seats, t.Seat)

@@ -90,19 +90,6 @@ func (c *Call) webhook(id string) (none organization.Endpoint, _ error) {
 	return none, apierror.NotFound("webhook")
 }
 
-// checkWebhooks returns advice if the organization has a webhook that the call's event does not send to.
-func (c *Call) checkWebhooks() ([]organizer.Check, error) {
-	if c.Event.Spec.Notify || c.User.Organization == "" {
-		return nil, nil
-	}
-	all, err := c.webhooks()
-	if len(all) == 0 {
-		return nil, err
-	}
-	return []organizer.Check{{Check: "webhooks", Advice: "your webhooks get no orders of this event: " +
-		`switch it on under Organization, Webhooks, or write "notify: true" in its file`}}, nil
-}
-
 func (c *Call) webhookOf(e organization.Endpoint) organizer.Webhook {
 	w := &e.Webhook
 	out := organizer.Webhook{ID: w.ID, MadeBy: c.authorLabel(e.Maker),
@@ -142,6 +129,9 @@ func (c *Call) putWebhook(id string, in *organizer.WebhookSettings, secret organ
 		}
 	}
 	err := m.err()
+	if err == nil {
+		err = webhook.Subscribe(c, c.DataClient, c.User.Organization)
+	}
 	if err == nil {
 		err = conn.Of(c.Client).SubmitToDirectory(c, &command.PutWebhook{Organization: c.User.Organization, Webhook: w, Secret: secret})
 	}

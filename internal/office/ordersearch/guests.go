@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"iter"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -20,8 +19,11 @@ type Guest struct {
 	Ticket holdfast.DoorTicket
 }
 
-// FindGuests returns the tickets that match an order code, the name of a ticket, or parts of the holder's name. Unlike
-// Find, it does not search mail addresses, so door staff cannot test for one. An error ends the sequence.
+// similarGuestsMax limits the tickets that a door gets if no name fits exactly.
+const similarGuestsMax = holdfast.UnitsPerHoldMax
+
+// FindGuests returns the tickets that match an order code, the name of a ticket, or parts of their names as in Search.
+// Similar names count only if no name fits. Unlike Search, it does not search mail addresses, so door staff cannot test for one. An error ends the sequence.
 func (f Finder) FindGuests(ctx context.Context, text string) iter.Seq2[Guest, error] {
 	text = strings.TrimSpace(text)
 	return func(yield func(Guest, error) bool) {
@@ -29,27 +31,43 @@ func (f Finder) FindGuests(ctx context.Context, text string) iter.Seq2[Guest, er
 			yield(Guest{}, invalid("text", "give at least two letters, and at most %d", queryBytesMax))
 			return
 		}
-		words := strings.Fields(foldForSearch(text))
+		words := nameWords(text)
 		orders := report.Orders(ctx, f.Client, f.Vault, f.Event.EventRef)
-		matches := func(g Guest) bool {
-			name := foldForSearch(g.Name)
-			return len(words) > 0 &&
-				!slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(name, w) })
+		likenessOf := func(o *report.Order, t holdfast.Ticket) likeness {
+			return likenessOfTicket(words, &f.Event.Spec, o, t, false)
 		}
 		if o, err := f.orderWithCode(ctx, TrimTicketNumber(text)); !errors.Is(err, holdfast.NotFound) {
 			only, _ := holdfast.ParseTicketName(text)
 			orders = func(yield func(report.Order, error) bool) { yield(o, err) }
-			matches = func(g Guest) bool { return only.Number == 0 || only.Number == g.Ticket.Ref.Number }
+			likenessOf = func(_ *report.Order, t holdfast.Ticket) likeness {
+				if only.Number == 0 || only.Number == t.Number {
+					return same
+				}
+				return unlike
+			}
 		}
+		var alike []Guest
+		found := false
 		for o, err := range orders {
 			if err != nil {
 				yield(Guest{}, err)
 				return
 			}
 			for _, t := range o.Tickets {
-				if g := (Guest{o.HolderOf(t).Name, t.AtDoor(o.TicketRef(t))}); matches(g) && !yield(g, nil) {
-					return
+				switch fits := likenessOf(&o, t); {
+				case fits == similar && len(alike) < similarGuestsMax:
+					alike = append(alike, Guest{o.GuestOf(t), o.AtDoor(t)})
+				case fits == same:
+					found = true
+					if !yield(Guest{o.GuestOf(t), o.AtDoor(t)}, nil) {
+						return
+					}
 				}
+			}
+		}
+		for _, guest := range alike {
+			if found || !yield(guest, nil) {
+				return
 			}
 		}
 	}

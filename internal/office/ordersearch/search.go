@@ -99,7 +99,7 @@ func (f Finder) Search(ctx context.Context, text string) iter.Seq2[Match, error]
 		for o, err := range report.OrdersIn(ctx, f.Client, f.Vault, f.Event.EventRef, rest) {
 			fits := same
 			if err == nil && text != "" {
-				fits = q.likenessOf(&o)
+				fits = q.likenessOf(&f.Event.Spec, &o)
 			}
 			if fits != unlike && !yield(Match{o, fits == similar}, err) {
 				return
@@ -338,7 +338,7 @@ func (f Finder) findByPaymentOrEffect(ctx context.Context, q *parsedQuery) error
 	return err
 }
 
-func (q *parsedQuery) likenessOf(o *report.Order) likeness {
+func (q *parsedQuery) likenessOf(spec *eventspec.Spec, o *report.Order) likeness {
 	switch {
 	case q.orders[o.ID],
 		o.Payment == q.text,
@@ -355,8 +355,9 @@ func (q *parsedQuery) likenessOf(o *report.Order) likeness {
 	}
 	best := likenessOf(q.words, &o.Person)
 	for _, t := range o.Tickets {
-		if !t.Holder.IsZero() {
-			best = max(best, likenessOf(q.words, new(o.HolderOf(t))))
+		// Most tickets have only the buyer's name, which is compared already.
+		if best != same && (!t.Holder.IsZero() || namesOf(spec, o, t) != o.Person.Name) {
+			best = max(best, likenessOfTicket(q.words, spec, o, t, true))
 		}
 	}
 	return best

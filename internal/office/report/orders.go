@@ -299,10 +299,7 @@ func GuestTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 				add(o.HolderOf(t).Name, t.Seat)
 			}
 		}
-		name := o.Person.Name
-		if o.SaleKind.ByStaff() {
-			name = cmp.Or(name, o.Payment)
-		}
+		name := o.ListedName()
 		if len(seats) > 0 {
 			add(name, seats...)
 		}
@@ -342,4 +339,20 @@ func rowSeq(rows [][]any) iter.Seq2[[]any, error] {
 			}
 		}
 	}
+}
+
+// ListedName returns the name under which lists show an order: the buyer's, or else the reference that staff have given it.
+func (o *Order) ListedName() string {
+	if o.SaleKind.ByStaff() {
+		return cmp.Or(o.Person.Name, o.Payment)
+	}
+	return o.Person.Name
+}
+
+// GuestOf returns the name under which lists show a ticket.
+func (o *Order) GuestOf(t holdfast.Ticket) string {
+	if t.Holder.IsZero() {
+		return o.ListedName()
+	}
+	return o.HolderOf(t).Name
 }

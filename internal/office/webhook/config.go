@@ -88,6 +88,19 @@ var topics = []holdfast.NotificationReason{
 	holdfast.NotificationRecalled,
 	holdfast.NotificationReturned,
 	holdfast.NotificationReturnWithdrawn,
+	holdfast.NotificationInvoiced,
+	holdfast.NotificationCaptured,
+	holdfast.NotificationInvoicePaid,
+	holdfast.NotificationRefundGranted,
+	holdfast.NotificationRefundFailed,
+	holdfast.NotificationRefundRetried,
+	holdfast.NotificationDisputeWon,
+	holdfast.NotificationDisputeLost,
+	holdfast.NotificationDetailsChanged,
+	holdfast.NotificationAddressChanged,
+	holdfast.NotificationErased,
+	holdfast.NotificationTransferOffered,
+	holdfast.NotificationOfferWithdrawn,
 }
 
 // loadEndpoints validates the configured webhook endpoints and reads their secrets.

@@ -37,7 +37,7 @@ func newAcme(t *testing.T) *acme {
 	cluster := testcluster.New(t, testcluster.Config{})
 	a := &acme{T: t, client: cluster.Client(), secrets: map[string]string{}}
 	a.vault = person.NewVault(person.RandomMasterKeys(), nil)
-	a.event = cluster.LoadEvent(eventspec.Spec{Name: "concert", Organization: "acme", Currency: "eur", Notify: true,
+	a.event = cluster.LoadEvent(eventspec.Spec{Name: "concert", Organization: "acme", Currency: "eur",
 		Transfers: eventspec.Handover{Enabled: true}, Resale: eventspec.Handover{Enabled: true},
 		Tiers:    []eventspec.Tier{{Name: "seat"}},
 		Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 2}}})

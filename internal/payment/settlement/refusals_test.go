@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
@@ -103,8 +104,10 @@ func TestSilentServiceDoesNotDelayCaptures(t *testing.T) {
 		}
 		w.event = w.cluster.LoadEvent(concert(func(s *eventspec.Spec) {
 			s.Name = "notified"
-			s.Notify = true
 		}))
+		if _, err := conn.Of(w.client).SubmitToShard(t.Context(), w.event.Shard, &command.Subscribe{}); err != nil {
+			t.Fatal(err)
+		}
 		w.start()
 		// The worker runs 16 outbox tasks at a time, so 17 hanging notifications could keep it from doing anything
 		// else.

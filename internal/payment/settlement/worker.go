@@ -35,6 +35,8 @@ type Config struct {
 	// Handlers send mails to buyers and webhooks to organizers. If a kind of mail or webhook has no handler here, this
 	// worker leaves it to other workers.
 	Handlers map[holdfast.EffectKind]EffectHandler
+	// PrepareShard, unless it is nil, is called for each shard that Run finds, until it succeeds.
+	PrepareShard func(context.Context, *client.Client, holdfast.ShardID) error
 	// ReconcileEvery is how often Run compares the provider's payments with the shards' records. Zero means
 	// ReconcileEveryDefault, negative means never.
 	ReconcileEvery time.Duration
@@ -272,6 +274,7 @@ func (w *Worker) Run(ctx context.Context) error {
 		for _, shard := range shards {
 			if !started[shard] {
 				started[shard] = true
+				running.Go(func() { w.prepareShard(ctx, shard) })
 				for _, s := range w.services {
 					running.Go(func() { w.runShard(ctx, shard, s) })
 				}
@@ -284,6 +287,16 @@ func (w *Worker) Run(ctx context.Context) error {
 		if !timing.Sleep(ctx, interval) {
 			return nil
 		}
+	}
+}
+
+func (w *Worker) prepareShard(ctx context.Context, shard holdfast.ShardID) {
+	for w.cfg.PrepareShard != nil {
+		err := w.cfg.PrepareShard(ctx, w.cfg.Client, shard)
+		if err == nil || !timing.Sleep(ctx, errorPause) {
+			return
+		}
+		w.log.Warn("a shard cannot be prepared", "shard", uint32(shard), "error", err)
 	}
 }
 

@@ -54,11 +54,15 @@ func CreatesHold(c Command) bool {
 // MarkInvoicePaid records that the money of an open invoice has arrived.
 type MarkInvoicePaid struct {
 	Header `cbor:"-"`
-	Order  holdfast.OrderID `cbor:"1,keyasint,omitzero"`
+	Order  holdfast.OrderID    `cbor:"1,keyasint,omitzero"`
+	Way    holdfast.PaymentWay `cbor:"2,keyasint,omitzero" audit:"by"` // 0 means holdfast.ByTransfer
 }
+
+func (c *MarkInvoicePaid) Validate() error { return validWay(c.Way) }
 
 // CancelInvoice cancels an order whose invoice is open. Its tickets become invalid, and its seats go back on sale.
 type CancelInvoice struct {
-	Header `cbor:"-"`
-	Order  holdfast.OrderID `cbor:"1,keyasint,omitzero"`
+	Header     `cbor:"-"`
+	Order      holdfast.OrderID `cbor:"1,keyasint,omitzero"`
+	EvenIfUsed bool             `cbor:"2,keyasint,omitzero"` // as in Refund
 }

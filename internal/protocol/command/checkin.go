@@ -34,6 +34,7 @@ func (c *Scan) Validate() error {
 	return cmp.Or(
 		inRange("ticket", c.Ticket.Order, 1, holdfast.OrderCodeMax),
 		inRange("ticket", c.Ticket.Number, 1, holdfast.UnitsPerHoldMax),
+		validLabel("door", c.Door, 1, holdfast.DoorMax),
 		validText("door", c.Door, 1, holdfast.DoorBytesMax),
 	)
 }
@@ -54,7 +55,8 @@ type GiveOutTickets struct {
 // appendScan encodes Result.Scan.
 func appendScan(b []byte, s *holdfast.Scan) []byte {
 	b = append(append(b, s.ID[:]...), byte(s.Ticket.Number), byte(s.Verdict), byte(s.Type),
-		boolByte(s.Out), boolByte(s.Offline), boolByte(s.Undone), boolByte(s.Conflict), boolByte(s.Known))
+		boolByte(s.Out), boolByte(s.Offline), boolByte(s.Undone), boolByte(s.Conflict), boolByte(s.Known),
+		boolByte(s.Earlier), boolByte(s.GivenUp), boolByte(s.InvoiceOpen))
 	for _, n := range [...]uint32{uint32(s.Ticket.Order), uint32(s.Ticket.Event), s.Ticket.Version, uint32(s.Seat)} {
 		b = binary.LittleEndian.AppendUint32(b, n)
 	}
@@ -75,6 +77,9 @@ func (r *reader) scan() *holdfast.Scan {
 	s.Undone = r.bool()
 	s.Conflict = r.bool()
 	s.Known = r.bool()
+	s.Earlier = r.bool()
+	s.GivenUp = r.bool()
+	s.InvoiceOpen = r.bool()
 	t.Order = holdfast.OrderCode(r.u32())
 	t.Event = holdfast.EventID(r.u32())
 	t.Version = r.u32()

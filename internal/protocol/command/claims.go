@@ -113,6 +113,8 @@ type Sell struct {
 	Payment  string `audit:"reference"` // the provider's payment id, or an optional reference of staff
 	// InvoiceOpen says that the buyer has yet to pay. It needs holdfast.SoldByInvoice.
 	InvoiceOpen bool
+	// WithoutFees leaves out the event's fees. It needs a sale by staff.
+	WithoutFees bool
 
 	// Mode (test or live) and Account identify the provider account that received the payment. They are required for a
 	// paid sale if the event has payment rules.

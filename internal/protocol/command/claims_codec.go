@@ -103,7 +103,7 @@ func (c *Sell) appendBody(b []byte) []byte {
 	b = append(append(b, c.Hold[:]...), byte(c.SaleKind))
 	b = binary.LittleEndian.AppendUint32(b, uint32(c.Attempt))
 	b = appendString(appendMoney(b, c.Amount), c.Payment)
-	b = appendString(append(b, boolByte(c.InvoiceOpen), byte(c.Mode)), c.Account)
+	b = appendString(append(b, boolByte(c.InvoiceOpen)|boolByte(c.WithoutFees)<<1, byte(c.Mode)), c.Account)
 	b = binary.LittleEndian.AppendUint64(b, uint64(c.CaptureBeforeMs))
 	return appendOptionalID(appendOptionalID(b, c.Promo), c.MailHash)
 }
@@ -118,7 +118,9 @@ func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 	c.Attempt = holdfast.Attempt(r.u32())
 	c.Amount = r.money(c.Amount.Currency)
 	c.Payment = r.textNoCopy("payment", holdfast.PaymentRefBytesMax)
-	c.InvoiceOpen = r.bool()
+	options := r.u8()
+	c.InvoiceOpen = options&1 != 0
+	c.WithoutFees = options&2 != 0
 	c.Mode = holdfast.PaymentMode(r.u8())
 	c.Account = r.textNoCopy("account", holdfast.NameBytesMax)
 	c.CaptureBeforeMs = int64(r.u64())
@@ -126,6 +128,8 @@ func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 	c.MailHash = r.optionalID()
 	switch {
 	case r.err != nil:
+	case options > 3, c.WithoutFees && !c.SaleKind.ByStaff():
+		r.fail("without_fees", "a sale by %s has the options %d", c.SaleKind, options)
 	case c.Mode > holdfast.ModeLive:
 		r.fail("mode", "mode %d", c.Mode)
 	case c.CaptureBeforeMs < 0 || c.CaptureBeforeMs > 0 && c.SaleKind != holdfast.SoldByPayment:

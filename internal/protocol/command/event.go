@@ -75,8 +75,8 @@ type ChangeVenue struct {
 }
 
 func (c *ChangeVenue) Validate() error {
-	return cmp.Or(validText("venue.name", c.Venue.Name, 1, eventspec.DetailBytesMax),
-		validText("venue.address", c.Venue.Address, 0, eventspec.DetailBytesMax))
+	return cmp.Or(validLabel("venue.name", c.Venue.Name, 1, eventspec.DetailMax),
+		validLabel("venue.address", c.Venue.Address, 0, eventspec.DetailMax))
 }
 
 // CancelEvent cancels an event for good, and refunds its orders.
@@ -119,7 +119,7 @@ type Allocate struct {
 const AllocateSeatsMax = 50_000
 
 func (c *Allocate) Validate() error {
-	return cmp.Or(validText("allocation", c.Allocation, 1, holdfast.NameBytesMax),
+	return cmp.Or(validLabel("allocation", c.Allocation, 1, holdfast.LabelMax),
 		validSeats(c.Seats, 1, AllocateSeatsMax))
 }
 

@@ -16,7 +16,8 @@ type Refund struct {
 	Header `cbor:"-"`
 	Order  holdfast.OrderID      `cbor:"1,keyasint,omitzero"`
 	Reason holdfast.RefundReason `cbor:"2,keyasint,omitzero"`
-	// ReturnSeats: put the seats back on sale now, without waiting for the bank.
+	// ReturnSeats: put the seats back on sale now, without waiting for the bank. Otherwise they are blocked, as
+	// are those of guests who are inside.
 	ReturnSeats bool `cbor:"3,keyasint,omitzero"`
 	// Seats: the seats to refund; empty means all that are not refunded yet.
 	Seats []holdfast.SeatIndex `cbor:"4,keyasint,omitempty"`
@@ -29,11 +30,17 @@ type Refund struct {
 	// NoTickets: refund only Amount, and leave all tickets as they are. With a ManualReference in place of an Amount, the
 	// command only records that the organizer has paid out what they owed after a cancellation or a return.
 	NoTickets bool `cbor:"7,keyasint,omitzero"`
+	// EvenIfUsed: staff know that some of the tickets have entered. Otherwise the outcome is holdfast.TicketUsed.
+	EvenIfUsed bool `cbor:"8,keyasint,omitzero"`
+	// Way says how the sender has paid the money out. It makes the refund a manual one; 0 means SaleKind.UsualWay.
+	Way holdfast.PaymentWay `cbor:"9,keyasint,omitzero" audit:"by"`
 }
 
 func (c *Refund) Validate() error {
 	switch {
-	case c.NoTickets && c.Amount == holdfast.Money{} && c.ManualReference == "":
+	case c.Way > holdfast.ByTransfer:
+		return validWay(c.Way)
+	case c.NoTickets && c.Amount == holdfast.Money{} && !c.IsManual():
 		return malformed("tickets", "give all, some tickets or an amount; nothing was refunded")
 	case c.Amount != holdfast.Money{} && c.Amount.AmountMinor <= 0:
 		return malformed("amount_minor", "it must be more than 0; nothing was refunded")
@@ -54,7 +61,7 @@ func (c *Refund) Validate() error {
 // PaysOutOwed reports whether the command refunds nothing new, and only records that the organizer has paid out what they
 // owed.
 func (c *Refund) PaysOutOwed() bool {
-	return c.NoTickets && c.Amount == holdfast.Money{} && c.ManualReference != ""
+	return c.NoTickets && c.Amount == holdfast.Money{} && c.IsManual()
 }
 
 // ReferenceBytesMax is the maximum length of the reference for a refund that was paid manually, such as by bank
@@ -129,3 +136,8 @@ type ReturnOrder struct {
 	Header `cbor:"-"`
 	Order  holdfast.OrderID `cbor:"1,keyasint,omitzero"`
 }
+
+// IsManual reports whether the sender says that they have paid the money out themselves.
+func (c *Refund) IsManual() bool { return c.ManualReference != "" || c.Way != 0 }
+
+func validWay(way holdfast.PaymentWay) error { return inRange("by", way, 0, holdfast.ByTransfer) }

@@ -44,11 +44,23 @@ type MarkRefunded struct {
 	// Effect: identifies the failed refund in the outbox.
 	Effect holdfast.EffectID `cbor:"1,keyasint,omitzero"`
 	// Reference: the transfer's reference, for display; 1 to ReferenceBytesMax.
-	Reference string `cbor:"2,keyasint,omitzero"`
+	Reference string              `cbor:"2,keyasint,omitzero"`
+	Way       holdfast.PaymentWay `cbor:"3,keyasint,omitzero" audit:"by"` // 0 means holdfast.ByTransfer
 }
 
 func (c *MarkRefunded) Validate() error {
-	return validText("reference", c.Reference, 1, ReferenceBytesMax)
+	return cmp.Or(validText("reference", c.Reference, 1, ReferenceBytesMax), validWay(c.Way))
+}
+
+// Subscribe tells a shard that an organization has a webhook, so that each change of its orders adds an effect of the kind
+// holdfast.EffectNotify. It lasts: workers drop the effects for which no webhook is left.
+type Subscribe struct {
+	Header       `cbor:"-"`
+	Organization string `cbor:"1,keyasint,omitzero"` // empty for the operator's webhooks, which get all events
+}
+
+func (c *Subscribe) Validate() error {
+	return validText("organization", c.Organization, 0, holdfast.NameBytesMax)
 }
 
 // SetRestoreEpoch tells a shard that it was restored from a backup, so its payment records may be out of date. The

@@ -34,6 +34,14 @@ func validText(field, s string, least, most int) error {
 	return nil
 }
 
+// validLabel is validText for what people read: it counts characters.
+func validLabel(field, s string, least, most int) error {
+	if n := utf8.RuneCountInString(s); n < least || n > most {
+		return malformed(field, "%d characters, %d to %d", n, least, most)
+	}
+	return validText(field, s, 0, len(s))
+}
+
 // printable reports whether s is UTF-8 without control characters.
 func printable(s string) bool {
 	for _, c := range []byte(s) {

@@ -25,6 +25,9 @@ type JoinWaitlist struct {
 	// reserve those seats (see holdfast.NewOfferID). Person is the buyer's encrypted email address.
 	Offer  holdfast.HoldID `cbor:"6,keyasint,omitzero"`
 	Person []byte          `cbor:"7,keyasint,omitempty"`
+
+	// Wheelchair makes the first of the seats a wheelchair space, and the others seats for companions.
+	Wheelchair bool `cbor:"8,keyasint,omitzero"`
 }
 
 func (c *JoinWaitlist) Validate() error {

@@ -64,6 +64,8 @@ var (
 	OrderPosition = define[OrderRequest, uint32]("order_position", trusted|office, 0) // see FeedRequest
 	KeyOutcome    = define[KeyRequest, holdfast.Outcome]("key_outcome", trusted, NeverStale)
 	RefundPreview = define[command.Refund, holdfast.RefundPreview]("refund_preview", programs|office, 0)
+	// ReturnPreview answers with the outcome that the command would have now.
+	ReturnPreview = define[command.ReturnTicket, holdfast.Outcome]("return_preview", programs, 0)
 )
 
 // The accountant's reads, which have no personal data. Ledger adds up what Receipts lists.
@@ -151,7 +153,9 @@ var (
 	Profile     = define[ProfileRequest, organization.Public]("profile", anyone, OfDirectory)
 	Invitations = define[UsersRequest, []organization.Invitation]("invitations", trusted|role.Owner,
 		OfDirectory|NeverStale)
-	Webhooks = define[WebhooksRequest, []organization.Endpoint]("webhooks", trusted|role.Owner, OfDirectory|NeverStale)
+	// WebhookOwners lists the organizations that have a webhook.
+	WebhookOwners = define[None, []string]("webhook_owners", trusted, OfDirectory|NeverStale)
+	Webhooks      = define[WebhooksRequest, []organization.Endpoint]("webhooks", trusted|role.Owner, OfDirectory|NeverStale)
 )
 
 // The files of offloaded events, for backups. The pages of ColdFile are the parts of one compressed file.

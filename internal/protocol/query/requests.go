@@ -47,8 +47,9 @@ type HoldAnswer struct {
 
 // QuoteRequest asks for the price of a hold, with a promotion code unless Promo is zero.
 type QuoteRequest struct {
-	Hold  holdfast.HoldID
-	Promo holdfast.PromoCode
+	Hold        holdfast.HoldID
+	Promo       holdfast.PromoCode
+	WithoutFees bool `cbor:",omitzero"` // see command.Sell
 }
 
 // WishChoicesRequest has the fields of a command.Hold with a wish.

@@ -83,6 +83,15 @@ var answers = query.Table(
 			return found, nil
 		}),
 
+	query.Answer(query.WebhookOwners, func(m *Machine, _ *query.Call, _ query.None) (names []string, _ error) {
+		for _, name := range m.OrganizationNames() {
+			if len(m.recordsOf(name).Endpoints) > 0 {
+				names = append(names, name)
+			}
+		}
+		return names, nil
+	}),
+
 	query.Answer(query.Webhooks,
 		func(m *Machine, c *query.Call, q query.WebhooksRequest) (found []organization.Endpoint, _ error) {
 			if !c.MaySee(q.Organization) {

@@ -196,9 +196,9 @@ func (b *builder) meetFate(ctx context.Context, s *show, e *Event, o *Order) err
 	first := client.TicketRequest{Event: e.EventRef, Ticket: holdfast.TicketID{Order: o.ID, Number: 1}}
 	switch o.Fate {
 	case InvoicePaid:
-		return call(cashier, organizer.MarkInvoicePaid, order)(ctx)
+		return call(cashier, organizer.MarkInvoicePaid, organizer.InvoicePayment{OrderAction: order})(ctx)
 	case InvoiceCancelled:
-		return call(cashier, organizer.CancelInvoice, order)(ctx)
+		return call(cashier, organizer.CancelInvoice, organizer.InvoiceCancellation{OrderAction: order})(ctx)
 	case PartlyRefunded, RefundFailed:
 		return call(support, organizer.Refund, organizer.RefundRequest{OrderAction: order, Tickets: []string{"1"}})(ctx)
 	case Refunded:

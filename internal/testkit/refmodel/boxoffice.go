@@ -118,12 +118,16 @@ func (m *model) markInvoicePaid(e *modelEvent, c *command.MarkInvoicePaid) holdf
 	if outcome == holdfast.OK {
 		m.book(h.order, holdfast.LedgerInvoicePaid, h.order.invoiceDue())
 		h.order.onCredit = false
+		m.callWebhook(h, modelEffect{reason: holdfast.NotificationInvoicePaid})
 	}
 	return outcome
 }
 
 func (m *model) cancelInvoice(e *modelEvent, c *command.CancelInvoice) holdfast.Outcome {
 	h, outcome := m.openInvoice(e, c.Order)
+	if outcome == holdfast.OK && !c.EvenIfUsed && slices.ContainsFunc(h.order.openTickets(), (*modelTicket).isUsed) {
+		return holdfast.TicketUsed
+	}
 	if outcome == holdfast.OK {
 		due := h.order.invoiceDue()
 		m.cancelUnpaid(h)

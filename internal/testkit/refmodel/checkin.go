@@ -26,7 +26,7 @@ func (e *modelEvent) scanByID(id holdfast.ScanID) *modelScan {
 }
 
 func (s *modelScan) counts() bool {
-	return !s.Undone && (s.Verdict == holdfast.ScanWelcome || s.Verdict == holdfast.ScanGoodbye)
+	return !s.Undone && !s.Earlier && (s.Verdict == holdfast.ScanWelcome || s.Verdict == holdfast.ScanGoodbye)
 }
 
 // timeline returns the scans of a ticket that count, and the scan also, by time and then by arrival.
@@ -53,6 +53,7 @@ func (e *modelEvent) updatePresence(t *modelTicket) {
 func (m *model) scan(e *modelEvent, c *command.Scan) holdfast.Outcome {
 	s := e.scanByID(c.Scan)
 	repeated := s != nil
+	late := false
 	if repeated && (s.Ticket != c.Ticket || s.Out != c.Out) {
 		return holdfast.ScanIDReused
 	}
@@ -65,6 +66,11 @@ func (m *model) scan(e *modelEvent, c *command.Scan) holdfast.Outcome {
 			Scan: holdfast.Scan{ID: c.Scan, Ticket: c.Ticket, Door: c.Door, Out: c.Out, At: holdfast.WallTime(atMs)},
 		}
 		s.Verdict, s.ticket = e.verdict(c, atMs)
+		s.Earlier = atMs < e.emptiedMs
+		late = c.OfflineMs != 0 && s.ticket != nil && m.wasValid(e, s)
+		if late {
+			s.Verdict = map[bool]holdfast.Verdict{false: holdfast.ScanWelcome, true: holdfast.ScanGoodbye}[c.Out]
+		}
 	}
 	passed := s.Verdict == holdfast.ScanWelcome || s.Verdict == holdfast.ScanGoodbye
 	if c.OfflineMs != 0 {
@@ -87,14 +93,89 @@ func (m *model) scan(e *modelEvent, c *command.Scan) holdfast.Outcome {
 		e.scans = append(e.scans, s)
 	}
 	e.updatePresence(s.ticket)
+	if late && !s.Out && !s.Earlier {
+		m.enteredUnnoticed(e, s)
+	}
 	return holdfast.OK
 }
 
-// unrecordedScan returns the answer to a scan of an unknown ticket for which the event had no room.
-func (m *model) unrecordedScan(c *command.Scan) *holdfast.Scan {
-	verdict := holdfast.ScanWrongEvent
-	if c.Ticket.Event == 0 || c.Ticket.Event == c.Event {
-		verdict = holdfast.ScanUnknown
+func (t *modelTicket) isUsed() bool { return t.Door != "" }
+
+// pastTicket is what a ticket was from a time on.
+type pastTicket struct {
+	fromMs  int64
+	version uint32
+	valid   bool
+}
+
+// advanceWallClock remembers what each ticket is at the end of the present millisecond, and then lets time pass.
+func (m *model) advanceWallClock(wallMs int64) {
+	if wallMs <= m.wallMs {
+		return
+	}
+	for _, e := range m.arrived {
+		for _, h := range e.orders {
+			for _, t := range h.order.tickets {
+				now := pastTicket{m.wallMs, t.Version, h.statusOf(t) == holdfast.TicketValid}
+				if n := len(t.past); n == 0 || t.past[n-1].version != now.version || t.past[n-1].valid != now.valid {
+					t.past = append(t.past, now)
+				}
+			}
+		}
+	}
+	m.wallMs = wallMs
+}
+
+// wasValid reports whether a scan that is refused now for a change of its ticket would have passed when it was made.
+func (m *model) wasValid(e *modelEvent, s *modelScan) bool {
+	atMs := holdfast.WallMs(s.At)
+	unchanged := []holdfast.Verdict{holdfast.ScanWelcome, holdfast.ScanGoodbye, holdfast.ScanAlreadyIn, holdfast.ScanNotIn,
+		holdfast.ScanVoucher, holdfast.ScanNotVoucher, holdfast.ScanEventOver}
+	if slices.Contains(unchanged, s.Verdict) || atMs == m.wallMs || e.spec.EndMs() != 0 && atMs >= e.spec.EndMs() {
+		return false
+	}
+	then := pastTicket{valid: true} // a door's clock may be so slow that it is before the sale
+	for _, past := range s.ticket.past {
+		if past.fromMs <= atMs {
+			then = past
+		}
+	}
+	return then.valid && (s.Ticket.Check == 0 || s.Ticket.Version == then.version)
+}
+
+// enteredUnnoticed handles a ticket that has changed between its entry and the arrival of that scan.
+func (m *model) enteredUnnoticed(e *modelEvent, s *modelScan) {
+	t := s.ticket
+	h := first(e.orders, func(h *modelHold) bool { return slices.Contains(h.order.tickets, t) })
+	if h.statusOf(t) == holdfast.TicketReturned && e.units[t.Seat].state == holdfast.Free && !m.suspended {
+		m.takeBackReturn(h, t)
+	}
+	if t.SeatReturned {
+		e.keepSeatOfGuest(t)
+	}
+	s.GivenUp = t.SeatReturned || s.Ticket.Check != 0 && s.Ticket.Version < t.PassedOnVersion
+}
+
+func (e *modelEvent) keepSeatOfGuest(t *modelTicket) {
+	if e.units[t.Seat].state == holdfast.Free && !e.isReturnedSeat(t.Seat) {
+		e.setUnits([]holdfast.SeatIndex{t.Seat}, nil, holdfast.Blocked)
+	}
+}
+
+// sendGuestsHome makes all scans so far count for nothing.
+func (m *model) sendGuestsHome(e *modelEvent) {
+	e.emptiedMs = m.wallMs
+	for _, s := range e.scans {
+		s.Earlier = true
+		e.updatePresence(s.ticket)
+	}
+}
+
+// unrecordedScan returns the answer to a scan for which the event had no room: nil, unless it is a refusal.
+func (m *model) unrecordedScan(e *modelEvent, c *command.Scan) *holdfast.Scan {
+	verdict, _ := e.verdict(c, m.wallMs)
+	if verdict == holdfast.ScanWelcome || verdict == holdfast.ScanGoodbye {
+		return nil
 	}
 	return &holdfast.Scan{ID: c.Scan, Ticket: c.Ticket, Door: c.Door, Out: c.Out, At: holdfast.WallTime(m.wallMs),
 		Verdict: verdict}
@@ -164,6 +245,18 @@ func (m *model) undoScan(e *modelEvent, c *command.UndoScan) holdfast.Outcome {
 	return holdfast.OK
 }
 
+// scanAnswer is a scan as the door is told it: with whether its ticket is still to be paid.
+func (e *modelEvent) scanAnswer(id holdfast.ScanID) *holdfast.Scan {
+	v := e.scanView(id)
+	if v == nil {
+		return nil
+	}
+	v.InvoiceOpen = slices.ContainsFunc(e.orders, func(h *modelHold) bool {
+		return h.order.invoiceDue() > 0 && slices.Contains(h.order.tickets, e.scanByID(id).ticket)
+	})
+	return v
+}
+
 // scanView returns nil if the event or the scan does not exist.
 func (e *modelEvent) scanView(id holdfast.ScanID) *holdfast.Scan {
 	if e == nil || e.scanByID(id) == nil {
@@ -171,13 +264,16 @@ func (e *modelEvent) scanView(id holdfast.ScanID) *holdfast.Scan {
 	}
 	s := e.scanByID(id)
 	v := s.Scan
-	v.Conflict = s.Offline && !s.Out && !s.Undone && s.Verdict != holdfast.ScanWelcome
+	v.Conflict = s.Offline && !s.Out && !s.Undone && !s.Earlier && (s.Verdict != holdfast.ScanWelcome || s.GivenUp)
 	if s.ticket == nil {
 		return &v
 	}
 	v.Known = true
 	v.Seat = s.ticket.Seat
 	v.Type = s.ticket.Type
+	if s.GivenUp {
+		return &v
+	}
 	scans := e.timeline(s.ticket, s)
 	entered := s.counts() && !s.Out
 	at := slices.Index(scans, s)

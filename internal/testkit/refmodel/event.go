@@ -34,6 +34,7 @@ type modelEvent struct {
 	effects       []*modelEffect
 	persons       map[holdfast.HoldID][]byte
 	scans         []*modelScan // in the order of arrival
+	emptiedMs     int64        // when a postponement last sent the guests home
 
 	queue    *modelQueue // nil until the queue is opened
 	waitlist []*modelWaiter

@@ -34,5 +34,10 @@ func (d *driver) markInvoicePaid(t *dice, h command.Header, e *modelEvent) comma
 }
 
 func (d *driver) cancelInvoice(t *dice, h command.Header, e *modelEvent) command.Command {
-	return &command.CancelInvoice{Header: h, Order: d.holdOf(t, e, hasOpenInvoice).id.Order()}
+	return &command.CancelInvoice{Header: h, Order: d.holdOf(t, e, hasOpenInvoice).id.Order(),
+		EvenIfUsed: often(t, "even if used", 1, 2)}
+}
+
+func (d *driver) subscribe(t *dice, h command.Header, _ *modelEvent) command.Command {
+	return &command.Subscribe{Header: h, Organization: one(t, "organization", "north", "north", "south", "")}
 }

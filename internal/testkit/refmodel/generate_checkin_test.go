@@ -36,7 +36,7 @@ func (d *driver) scan(t *dice, h command.Header, e *modelEvent) command.Command 
 		}
 	}
 	if often(t, "offline", 1, 3) {
-		c.OfflineMs = max(d.model.wallMs+one[int64](t, "when", -60_000, -900, -1, 0, 5000), 1)
+		c.OfflineMs = max(d.model.wallMs+one[int64](t, "when", -600_000, -60_000, -5000, -900, -1, 0, 5000), 1)
 	}
 	return c
 }
@@ -65,4 +65,32 @@ func directedScans(t *dice, reached reachedPairs) {
 		d.send(t, d.scan(t, d.header(1), d.events[0]))
 	}
 	d.restore(t)
+}
+
+// directedHouseSeat sells a seat that the public cannot buy, and one by invoice whose guest enters.
+func directedHouseSeat(t *dice, reached reachedPairs) {
+	d := newDriver(t, fsm.Config{}, reached)
+	spec := eventspec.Spec{Name: "gala", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 100}},
+		Sections:    []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", Seats: 2}}}},
+		Allocations: []eventspec.Allocation{{Name: "house", Spans: []eventspec.Span{{}}}},
+		Resale:      eventspec.Handover{Enabled: true}}
+	d.send(t, &command.PutEvent{Header: d.header(1), Spec: spec})
+	d.send(t, &command.SetSale{Header: d.header(1), State: holdfast.SaleOpen})
+	sell := func(seat holdfast.SeatIndex, sale command.Sell) holdfast.OrderID {
+		hold := &command.StaffHold{Header: d.header(1),
+			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{seat}, Count: 1}}}
+		d.send(t, hold)
+		sale.Header = d.header(1)
+		sale.Hold = holdfast.HoldID(hold.ID)
+		must(t, "sale", d.send(t, &sale), holdfast.OK)
+		return sale.Hold.Order()
+	}
+	house := sell(0, command.Sell{SaleKind: holdfast.SoldComplimentary, Amount: d.events[0].money(0)})
+	must(t, "return", d.send(t, &command.ReturnTicket{Header: d.header(1), Order: house, Ticket: 1}), holdfast.ReturnUnsellable)
+
+	unpaid := sell(1, command.Sell{SaleKind: holdfast.SoldByInvoice, InvoiceOpen: true, Amount: d.events[0].money(100)})
+	d.send(t, &command.Scan{Header: d.header(1), Scan: holdfast.ScanID{1}, Door: "North",
+		Ticket: holdfast.TicketRef{Order: d.model.holds[unpaid.Hold()].shortCode(), Number: 1}})
+	must(t, "cancel", d.send(t, &command.CancelInvoice{Header: d.header(1), Order: unpaid}), holdfast.TicketUsed)
+	must(t, "insist", d.send(t, &command.CancelInvoice{Header: d.header(1), Order: unpaid, EvenIfUsed: true}), holdfast.OK)
 }

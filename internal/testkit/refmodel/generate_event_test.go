@@ -22,7 +22,6 @@ func drawSpec(t *dice, id holdfast.EventID) eventspec.Spec {
 		Name:            fmt.Sprint("gala-", uint32(id)),
 		Organization:    []string{"north", "south"}[id%2],
 		Title:           "Gala",
-		Notify:          often(t, "webhook", 1, 2),
 		Currency:        "eur",
 		HoldRules:       drawRules(t),
 		WaitlistOfferMs: one[uint32](t, "offer", 0, 2000),

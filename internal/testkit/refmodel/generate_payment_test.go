@@ -294,6 +294,8 @@ func (d *driver) refund(t *dice, h command.Header, e *modelEvent) command.Comman
 		ReturnSeats:     often(t, "return the seats", 1, 2),
 		Reason:          one(t, "reason", holdfast.RefundBuyer, holdfast.RefundOrganizer),
 		ManualReference: one(t, "by hand", "", "", "cash"),
+		EvenIfUsed:      often(t, "even if used", 1, 2),
+		Way:             one(t, "way", 0, 0, 0, 0, 0, holdfast.InCash),
 	}
 	if often(t, "some seats", 3, 4) {
 		c.Seats = someOf(t, e, held.units)

@@ -161,6 +161,7 @@ func (d *driver) joinWaitlist(t *dice, h command.Header, e *modelEvent) command.
 	if often(t, "of a tier", 1, 4) {
 		c.Tier = drawTier(t, &e.spec)
 	}
+	c.Wheelchair = often(t, "a wheelchair space", 1, 8)
 	c.WithoutEntry = often(t, "without an entry", 1, 5) || e.queue == nil && often(t, "no queue", 4, 5)
 	if c.WithoutEntry || often(t, "by mail", 1, 3) {
 		if often(t, "a used id", 19, 20) || d.offers == 0 {

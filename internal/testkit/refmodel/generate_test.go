@@ -78,6 +78,7 @@ var generators = []generator{
 	{command.KindFor[command.FailPayment](), "payments", 1, (*driver).failPayment},
 	{command.KindFor[command.ReportUnmatchedPayment](), "payments", 2, (*driver).reportUnmatchedPayment},
 	{command.KindFor[command.AckEffect](), "payments", 6, (*driver).ackEffect},
+	{command.KindFor[command.Subscribe](), "payments", 1, (*driver).subscribe},
 	{command.KindFor[command.PutPerson](), "payments", 1, (*driver).putPerson},
 
 	{command.KindFor[command.Refund](), "orders", 5, (*driver).refund},

@@ -189,7 +189,8 @@ func directedHandovers(t *dice, reached reachedPairs) {
 	send(ok, &command.Scan{Scan: holdfast.ScanID{3}, Door: "north", Out: true,
 		Ticket: holdfast.TicketRef{Order: d.model.holds[last].shortCode(), Number: 1}})
 	send(holdfast.TicketUsed, &command.ReturnTicket{Order: last.Order(), Ticket: 1})
-	send(ok, &command.Refund{Order: order, Reason: holdfast.RefundOrganizer})
+	send(holdfast.TicketUsed, &command.Refund{Order: order, Reason: holdfast.RefundOrganizer})
+	send(ok, &command.Refund{Order: order, Reason: holdfast.RefundOrganizer, EvenIfUsed: true})
 	send(holdfast.TicketNotValid, &command.AcceptTicket{Order: order, Transfer: next})
 	send(holdfast.TicketNotValid, &command.RecallTicket{Order: order, Ticket: 2})
 	send(ok, &command.CancelEvent{Confirm: true})

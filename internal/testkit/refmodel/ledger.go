@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -138,7 +139,10 @@ func (m *model) book(o *modelOrder, kind holdfast.LedgerEntryKind, amount int64)
 		entry.Receipt = m.nextReceipt(o.event)
 	}
 	o.booked = now
-	if len(entry.Parts) > 0 || !o.ledgerIsFull() {
+	if currency, _ := o.event.spec.Currency.Rule(); hasMoney && kind != holdfast.LedgerSale && currency.Decimals == 0 {
+		entry.Parts = append(entry.Parts, o.rounding(entry)...)
+	}
+	if len(entry.Parts) > 0 || !o.ledgerIsFull() || kind == holdfast.LedgerInvoicePaid {
 		o.entries = append(o.entries, entry)
 	}
 }
@@ -164,4 +168,34 @@ func (m *model) bookFor(p *modelPayment, kind holdfast.LedgerEntryKind, amount i
 	if p.order != nil {
 		m.book(p.order.order, kind, amount)
 	}
+}
+
+// rounding returns the parts that make a credit note's tax fit its own sum, at each rate.
+func (o *modelOrder) rounding(entry holdfast.LedgerEntry) (parts []holdfast.LedgerPart) {
+	for _, bps := range o.bill.rates() {
+		var gross, tax, earlier int64
+		for _, part := range entry.Parts {
+			price, fees := part.Taxed()
+			for _, sum := range filter([]holdfast.Taxed{price, fees}, func(sum holdfast.Taxed) bool { return sum.TaxBps == bps }) {
+				gross += sum.GrossMinor
+				tax += sum.TaxMinor
+			}
+		}
+		for _, other := range o.entries {
+			for _, part := range other.Parts {
+				if part.Kind == holdfast.PartRounding && part.TaxBps == bps {
+					earlier += part.Amounts.Tax()
+				}
+			}
+		}
+		more := eventspec.TaxRates{bps}.FittingTax(0, gross, tax-earlier) - tax
+		amounts := holdfast.Amounts{TaxMinor: more, FeesMinor: -more}
+		if o.bill.taxIncluded {
+			amounts = holdfast.Amounts{TaxIncludedMinor: more}
+		}
+		if more != 0 && (gross != 0 || tax != 0) {
+			parts = append(parts, holdfast.LedgerPart{Kind: holdfast.PartRounding, Amounts: amounts, TaxBps: bps})
+		}
+	}
+	return parts
 }

@@ -130,6 +130,9 @@ func (m *model) postponeEvent(e *modelEvent, c *command.PostponeEvent) holdfast.
 		e.tellBuyers(notices...)
 	} else {
 		next.Postponed.FromMs = old.Starts.UnixMs
+		if times[0] > m.wallMs+dayMs/4 {
+			m.sendGuestsHome(e)
+		}
 	}
 	if !sameStart || !sameDeadline {
 		e.toTell[holdfast.NotificationPostponed] = p.orders

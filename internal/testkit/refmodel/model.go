@@ -31,8 +31,9 @@ type model struct {
 	wallMs        int64          // the latest wall clock time in the log, in Unix milliseconds
 	hashRequested bool           // the current entry has a HashState command
 
-	epoch     holdfast.RestoreEpoch
-	suspended bool // after a restore, until it is reconciled
+	epoch       holdfast.RestoreEpoch
+	subscribers map[string]bool // organizations with webhooks; "" is the operator
+	suspended   bool            // after a restore, until it is reconciled
 
 	events    map[holdfast.EventID]*modelEvent
 	arrived   []*modelEvent // the same events, in the order in which they were created or moved here
@@ -87,7 +88,7 @@ func newModel(shard holdfast.ShardID, limits modelLimits) *model {
 		endReasons: map[holdfast.HoldID]holdfast.Outcome{}, dedupTable: map[holdfast.CommandID]modelOutcome{},
 		requests: map[modelKey]modelRequest{}, keysByRoot: map[[32]byte][]holdfast.QueueKey{},
 		keysByLeaf: map[draw.Hash]holdfast.QueueKey{}, exports: map[string]*parcel{},
-		cold: map[holdfast.EventID]*modelCold{},
+		cold: map[holdfast.EventID]*modelCold{}, subscribers: map[string]bool{},
 	}
 }
 
@@ -98,7 +99,7 @@ func (m *model) beginEntry(index uint64, stepMicros uint32, wallMs int64) {
 	m.hashRequested = false
 	m.clock += holdfast.Clock(
 		min(time.Duration(stepMicros)*time.Microsecond, holdfast.ClockDeltaMax) / time.Microsecond)
-	m.wallMs = max(m.wallMs, wallMs)
+	m.advanceWallClock(wallMs)
 	m.expireHolds()
 	m.expireSessions()
 	for _, e := range m.arrived {

@@ -134,7 +134,7 @@ func (m *model) sharesIDs(p *parcel) bool {
 // adopt puts the event of a parcel on the shard.
 func (m *model) adopt(p *parcel) {
 	e := p.event
-	m.wallMs = max(m.wallMs, p.wallMs)
+	m.advanceWallClock(p.wallMs)
 	m.lastEffect = max(m.lastEffect, p.lastEffect)
 	for _, x := range e.effects {
 		if m.effectByID(x.id) != nil {

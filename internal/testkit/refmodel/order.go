@@ -47,6 +47,9 @@ type modelTicket struct {
 	withEvent       bool  // it was refunded after the event had been cancelled
 	returns         int   // how often it was returned for resale
 
+	reseated bool
+	past     []pastTicket // what it was at the end of each earlier millisecond in which it changed
+
 	moved bool         // to another date
 	paid  *modelTicket // if it came from another date: the ticket that has its money
 }
@@ -61,7 +64,7 @@ func (h *modelHold) statusOf(t *modelTicket) holdfast.TicketStatus {
 		return holdfast.TicketEventCancelled
 	case h.awaitsResale(t):
 		return holdfast.TicketReturned
-	case o.payment.isDisputed(), o.payment != nil && o.payment.dispute == holdfast.DisputeLost:
+	case o.payment.isDisputed(), o.payment.isChargedBack():
 		return holdfast.TicketDisputed
 	case o.state == holdfast.OrderUnpaid || o.state == holdfast.OrderCancelled:
 		return holdfast.TicketUnpaid
@@ -106,7 +109,11 @@ func (m *model) makeOrder(h *modelHold, o *modelOrder, bill modelBill) {
 
 // ticketsIssued tells the buyer and the organizer that the tickets are valid.
 func (m *model) ticketsIssued(h *modelHold) {
-	m.notify(h, modelEffect{reason: holdfast.NotificationPaid})
+	reason := holdfast.NotificationPaid
+	if h.order.invoiceDue() > 0 {
+		reason = holdfast.NotificationInvoiced
+	}
+	m.notify(h, modelEffect{reason: reason})
 }
 
 // orderPaid records that the money has arrived. All tickets may have been refunded meanwhile.
@@ -133,6 +140,7 @@ func (m *model) captureFailed(p *modelPayment) {
 		if p.promo == h.usesPromo {
 			h.usesPromo = holdfast.PromoCode{}
 		}
+		m.callWebhook(h, modelEffect{reason: holdfast.NotificationUnpaid})
 		return
 	}
 	m.setDeadline(h, m.clock.Add(ms(cmp.Or(h.event.spec.PaymentRules.PayAgainMs, eventspec.PayAgainMsDefault))))
@@ -156,11 +164,15 @@ func (m *model) paidAgain(h *modelHold, p *modelPayment) {
 // cancelUnpaid ends an order whose buyer has not paid again in time.
 func (m *model) cancelUnpaid(h *modelHold) {
 	m.abandonAttempt(h)
+	inside := filter(h.order.tickets, func(t *modelTicket) bool { return t.Inside && !t.SeatReturned })
 	m.returnSeats(h, h.order.tickets)
 	h.deadline = 0
 	h.usesPromo = holdfast.PromoCode{}
 	h.order.state = holdfast.OrderCancelled
 	h.order.remaining = 0
+	for _, t := range inside {
+		h.event.keepSeatOfGuest(t)
+	}
 	m.notify(h, modelEffect{reason: holdfast.NotificationCancelled})
 }
 
@@ -202,14 +214,19 @@ func (m *model) mailOrder(e *modelEvent, c *command.MailOrder) holdfast.Outcome 
 		return holdfast.OrderWithoutMail
 	}
 	o := h.order
-	if given && h.hasAddress() && o.mail != c.MailHash {
+	corrected := given && h.hasAddress() && o.mail != c.MailHash
+	if corrected {
 		o.corrections++
-		for _, t := range o.tickets {
-			if t.Holder.IsZero() {
-				t.Version++
-				h.endOffer(t)
-			}
+		own := filter(o.tickets, func(t *modelTicket) bool { return t.Holder.IsZero() })
+		for _, t := range own {
+			t.Version++
 		}
+		h.endOffers(own)
+	}
+	if given && o.mail != c.MailHash {
+		m.callWebhook(h, modelEffect{reason: holdfast.NotificationAddressChanged})
+	}
+	if corrected {
 		m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, order: h, reason: holdfast.NotificationAddressChanged})
 	}
 	o.mail = cmp.Or(c.MailHash, o.mail)
@@ -217,8 +234,12 @@ func (m *model) mailOrder(e *modelEvent, c *command.MailOrder) holdfast.Outcome 
 	switch {
 	case e.isCancelled():
 		reason = holdfast.NotificationEventCancelled
-	case o.payment.isDisputed():
+	case o.payment.isChargedBack():
+		reason = holdfast.NotificationDisputeLost
+	case h.payer().order.payment.isDisputed(), h.payer().order.payment.isChargedBack():
 		reason = holdfast.NotificationDisputed
+	case o.state == holdfast.OrderPaid && o.invoiceDue() > 0:
+		reason = holdfast.NotificationInvoiced
 	case o.state == holdfast.OrderUnpaid:
 		reason = holdfast.NotificationUnpaid
 	case o.state == holdfast.OrderRefunded:
@@ -261,6 +282,7 @@ func (m *model) reseatOrder(e *modelEvent, c *command.ReseatOrder) holdfast.Outc
 	for i, t := range tickets {
 		if t.Seat != c.To[i] {
 			t.Seat = c.To[i]
+			t.reseated = true
 			t.Version = t.Version + 1
 			moved = append(moved, t)
 		}

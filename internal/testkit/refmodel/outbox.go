@@ -166,6 +166,7 @@ func (m *model) effectDone(x *modelEffect) {
 	case holdfast.EffectCapture:
 		m.captured(p, x.amount)
 		m.orderPaid(p.order)
+		m.callWebhook(p.order, modelEffect{reason: holdfast.NotificationCaptured})
 		m.payOut(p)
 	case holdfast.EffectVoid:
 		m.endPayment(p, holdfast.PaymentVoided)
@@ -205,6 +206,7 @@ func (m *model) effectFailed(x *modelEffect, c *command.AckEffect) {
 	default:
 		if isRefund(x) && !x.dead {
 			m.bookFor(p, holdfast.LedgerRefundFailed, x.amount)
+			m.callWebhook(p.order, modelEffect{reason: holdfast.NotificationRefundFailed})
 		}
 		x.tries = x.tries + 1
 		x.code = c.ErrorCode
@@ -221,6 +223,9 @@ func (m *model) retryEffect(e *modelEvent, c *command.RetryEffect) holdfast.Outc
 		return holdfast.OrderDisputed
 	}
 	m.revive(x)
+	if isRefund(x) {
+		m.callWebhook(x.order, modelEffect{reason: holdfast.NotificationRefundRetried})
+	}
 	return holdfast.OK
 }
 
@@ -236,7 +241,7 @@ func (m *model) markRefunded(e *modelEvent, c *command.MarkRefunded) holdfast.Ou
 	}
 	x.payment.ledger.ManuallyRefunded += x.amount
 	if x.payment.order != nil {
-		m.noteManualRefund(x.payment.order.order, x.amount, c.Reference)
+		m.noteManualRefund(x.payment.order.order, x.amount, c.Reference, cmp.Or(c.Way, holdfast.ByTransfer))
 	}
 	m.effectDone(x)
 	return holdfast.OK
@@ -262,8 +267,8 @@ func (m *model) setRestoreEpoch(_ *modelEvent, c *command.SetRestoreEpoch) holdf
 	return holdfast.OK
 }
 
-// notify adds a mail to the order's buyer, if there is an address, and a call of the organizer's webhook, if the event
-// wants one.
+// notify adds a mail to the order's buyer, if there is an address, and a call of the organizer's webhook, if there
+// is one.
 func (m *model) notify(h *modelHold, message modelEffect) {
 	m.notifyBuyer(h, message)
 	m.tellHolders(h, h.order.tickets, message.reason)
@@ -276,10 +281,21 @@ func (m *model) notifyBuyer(h *modelHold, message modelEffect) {
 		message.kind = holdfast.EffectReceipt
 		m.addEffect(h.event, message)
 	}
-	if h.event.spec.Notify {
+	m.callWebhook(h, message)
+}
+
+// callWebhook tells only the organizer of a change, if the shard knows of a webhook. h may be nil.
+func (m *model) callWebhook(h *modelHold, message modelEffect) {
+	if h != nil && (m.subscribers[""] || m.subscribers[h.event.spec.Organization]) {
+		message.order = h
 		message.kind = holdfast.EffectNotify
 		m.addEffect(h.event, message)
 	}
+}
+
+func (m *model) subscribe(_ *modelEvent, c *command.Subscribe) holdfast.Outcome {
+	m.subscribers[c.Organization] = true
+	return holdfast.OK
 }
 
 // deleteOldRecords deletes ended payments and undeliverable messages after four days, and queue entries a day after the

@@ -37,7 +37,7 @@ var possibleOutcomes = map[string]string{
 	"staff_hold": ofOwnHold + notOnSale + `event_changed selection_invalid seat_restricted seat_sold seat_in_payment
 		seat_held not_enough sold_out extra_unavailable`,
 	"mark_invoice_paid": ofEvent + "order_unknown invoice_not_open",
-	"cancel_invoice":    ofEvent + "order_unknown invoice_not_open",
+	"cancel_invoice":    ofEvent + "order_unknown invoice_not_open ticket_used",
 
 	"begin_payment": ofOwnHold + `event_closed attempt_stale amount_mismatch payments_paused attempt_over
 		attempts_exhausted amount_too_small promo_unknown promo_used_up`,
@@ -53,10 +53,11 @@ var possibleOutcomes = map[string]string{
 	"ack_effect":        ofEvent + "amount_mismatch payment_reused payment_unknown effect_unknown",
 	"retry_effect":      ofEvent + "order_disputed effect_unknown",
 	"mark_refunded":     ofEvent + "order_disputed effect_unknown refund_pending",
+	"subscribe":         "event_moved",
 	"set_restore_epoch": "event_moved restore_epoch_stale",
 
 	"refund": ofEvent + `amount_mismatch order_unknown order_not_paid order_disputed seat_not_in_order refund_too_large
-		ledger_full`,
+		ledger_full ticket_used`,
 	"return_order": ofEvent + "order_unknown order_disputed return_not_allowed",
 	"reseat_order": ofEvent + "event_closed selection_invalid order_unknown seat_not_in_order seat_taken",
 	"move_tickets": ofOwnHold + `order_unknown order_not_paid seat_not_in_order ticket_not_valid ticket_used
@@ -73,7 +74,7 @@ var possibleOutcomes = map[string]string{
 	"accept_ticket":    ofEvent + "order_unknown transfer_ended transfer_not_allowed ticket_not_valid ticket_used",
 	"recall_ticket":    ofTicket + "ticket_used",
 	"give_out_tickets": ofEvent + " order_unknown",
-	"return_ticket":    ofTicket + "return_not_allowed ticket_changed return_too_early ticket_used",
+	"return_ticket":    ofTicket + "return_not_allowed ticket_changed return_too_early ticket_used return_unsellable",
 	"withdraw_return":  ofTicket + "event_paused event_closed buyer_over_limit seat_taken",
 
 	"put_event":      ofEvent + "event_changed event_conflict events_full confirmation_required",

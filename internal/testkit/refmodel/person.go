@@ -13,6 +13,7 @@ func (m *model) putPerson(e *modelEvent, c *command.PutPerson) holdfast.Outcome 
 	_, outcome := m.findHold(e, c.Hold)
 	if outcome == holdfast.OK {
 		e.persons[c.Hold] = c.Ciphertext
+		m.callWebhook(m.findOrder(e, c.Hold.Order()), modelEffect{reason: holdfast.NotificationDetailsChanged})
 	}
 	return outcome
 }
@@ -22,12 +23,16 @@ func (m *model) correctPerson(e *modelEvent, c *command.CorrectPerson) holdfast.
 		return holdfast.OrderUnknown
 	}
 	e.persons[c.Order.Hold()] = c.Ciphertext
+	m.callWebhook(m.findOrder(e, c.Order), modelEffect{reason: holdfast.NotificationDetailsChanged})
 	return holdfast.OK
 }
 
 func (m *model) erasePerson(e *modelEvent, c *command.ErasePerson) holdfast.Outcome {
 	if w := first(e.waitlist, func(w *modelWaiter) bool { return w.byMail() && w.offer == c.Hold }); w != nil {
 		m.removeFromWaitlist(e, w.buyer)
+	}
+	if h := m.findOrder(e, c.Hold.Order()); h != nil && (h.hasAddress() || e.persons[c.Hold] != nil) {
+		m.callWebhook(h, modelEffect{reason: holdfast.NotificationErased})
 	}
 	delete(e.persons, c.Hold)
 	e.eraseMailHash(c.Hold)

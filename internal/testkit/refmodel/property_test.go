@@ -24,6 +24,7 @@ func TestMachineAgainstTheModel(t *testing.T) {
 	filtered := false
 	t.Run("directed", func(t *testing.T) { directedRun(newDice(t, 0), reached) })
 	t.Run("directed offload", func(t *testing.T) { directedOffload(newDice(t, 0), reached) })
+	t.Run("directed house seat", func(t *testing.T) { directedHouseSeat(newDice(t, 0), reached) })
 	t.Run("directed scans", func(t *testing.T) { directedScans(newDice(t, 0), reached) })
 	t.Run("directed show", func(t *testing.T) { directedShow(newDice(t, 0), reached) })
 	t.Run("directed handovers", func(t *testing.T) { directedHandovers(newDice(t, 0), reached) })

@@ -2,6 +2,7 @@ package refmodel
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -20,32 +21,38 @@ func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
 	case h == nil:
 		return holdfast.OrderUnknown
 	}
-	named, ok := h.order.ticketsNamedBy(c)
-	own := filter(named, func(t *modelTicket) bool { return !t.Refunded })
+	own, ok := h.order.ticketsNamedBy(c)
 	holder := h
 	h = h.payer()
 	fresh := paidTickets(own)
 	o := h.order
-	reference := cmp.Or(c.ManualReference,
-		map[holdfast.SaleKind]string{holdfast.SoldForCash: "cash", holdfast.SoldByCard: "card"}[o.kind])
-	byHand := reference != ""
+	atCounter := map[holdfast.SaleKind]holdfast.PaymentWay{holdfast.SoldForCash: holdfast.InCash,
+		holdfast.SoldByCard: holdfast.ByCard}[o.kind]
+	byHand := c.ManualReference != "" || c.Way != 0 || atCounter != 0
+	way := cmp.Or(c.Way, atCounter, holdfast.ByTransfer)
 	switch {
 	case o.state == holdfast.OrderCancelled, o.state == holdfast.OrderUnpaid && (amount > 0 || byHand),
 		o.state == holdfast.OrderCapturing && byHand, o.invoiceDue() > 0 && byHand:
 		return holdfast.OrderNotPaid
 	case o.payment.isDisputed():
 		return holdfast.OrderDisputed
-	case !ok, byHand && len(c.Seats) > 0 && o.dueByHand > 0:
+	case !ok:
 		return holdfast.SeatNotInOrder
 	case amount > o.remaining+o.kept.sum():
 		return holdfast.RefundTooLarge
 	case amount > 0 && len(fresh) == 0 && o.ledgerIsFull():
 		return holdfast.LedgerFull
+	case slices.ContainsFunc(own, (*modelTicket).isUsed) && !c.EvenIfUsed:
+		return holdfast.TicketUsed
 	}
+	toBlock := filter(holder.order.tickets, func(t *modelTicket) bool {
+		return slices.Contains(own, t) && !t.SeatReturned && (t.Inside || !c.ReturnSeats)
+	})
+	wholeOrder := !c.NoTickets && len(c.Seats) == 0 && (holder == h || len(own) == 0)
 	gets := m.refundTickets(h, fresh, amount, c.Reason == holdfast.RefundBuyer && e.spec.PaymentRules.KeepFees)
 	total := gets
 	paidFor := numbersOf(fresh)
-	if byHand && (!c.NoTickets || amount == 0) && o.dueByHand > 0 {
+	if byHand && (wholeOrder || c.NoTickets && amount == 0) && o.dueByHand > 0 {
 		total = total + o.dueByHand
 		paidFor = slices.Sorted(slices.Values(append(paidFor, o.unsentTickets...)))
 		o.dueByHand = 0
@@ -56,17 +63,18 @@ func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
 			o.payment.ledger.Refunded += total
 			o.payment.ledger.ManuallyRefunded += total
 		}
-		m.noteManualRefund(o, total, reference)
+		m.noteManualRefund(o, total, cmp.Or(c.ManualReference, way.String()), way)
 		m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationRefunded, amount: total, tickets: paidFor})
 	} else {
 		o.owe(gets, fresh)
 		m.tellOfVoidTickets(h, fresh, gets)
 	}
 	m.voidMoved(holder, own)
-	if c.ReturnSeats {
-		m.returnSeats(holder, named)
-	}
+	m.returnSeats(holder, own)
 	m.afterRefund(h)
+	for _, t := range toBlock {
+		e.setUnits([]holdfast.SeatIndex{t.Seat}, nil, holdfast.Blocked)
+	}
 	return holdfast.OK
 }
 
@@ -77,14 +85,14 @@ func (m *model) tellOfVoidTickets(h *modelHold, tickets []*modelTicket, gets int
 	}
 }
 
-// ticketsNamedBy returns the tickets that a refund is about. A refunded one may be named to return its seat.
+// ticketsNamedBy returns the tickets that a refund is about.
 func (o *modelOrder) ticketsNamedBy(c *command.Refund) (tickets []*modelTicket, ok bool) {
 	if len(c.Seats) == 0 && !c.NoTickets {
-		return filter(o.tickets, func(t *modelTicket) bool { return !t.moved }), true
+		return o.ownTickets(), true
 	}
 	for _, seat := range c.Seats {
 		t := o.ticketFor(seat)
-		if t == nil || slices.Contains(tickets, t) || t.Refunded && !c.ReturnSeats {
+		if t == nil || slices.Contains(tickets, t) || t.Refunded {
 			return nil, false
 		}
 		tickets = append(tickets, t)
@@ -94,7 +102,15 @@ func (o *modelOrder) ticketsNamedBy(c *command.Refund) (tickets []*modelTicket, 
 
 // refundTickets refunds open tickets, an amount, or both, and returns what the buyer gets.
 func (m *model) refundTickets(h *modelHold, tickets []*modelTicket, amount int64, keepFees bool) (gets int64) {
+	return m.refundAtMost(h, tickets, amount, keepFees, math.MaxInt64)
+}
+
+// refundAtMost is refundTickets with a limit on what the buyer gets.
+func (m *model) refundAtMost(h *modelHold, tickets []*modelTicket, amount int64, keepFees bool, most int64) (gets int64) {
 	o := h.order
+	granted := func() {
+		m.callWebhook(h, modelEffect{reason: holdfast.NotificationRefundGranted, tickets: numbersOf(tickets), amount: gets})
+	}
 	if !h.event.isCancelled() {
 		m.tellHolders(h, tickets, holdfast.NotificationRefunded)
 	}
@@ -108,7 +124,10 @@ func (m *model) refundTickets(h *modelHold, tickets []*modelTicket, amount int64
 	}
 	var keep byRate
 	switch {
-	case o.state == holdfast.OrderUnpaid, len(tickets) == 0 && amount == 0:
+	case len(tickets) == 0 && amount == 0:
+		return 0
+	case o.state == holdfast.OrderUnpaid:
+		granted()
 		return 0
 	case amount > value:
 		o.remaining -= o.takeKept(amount - value)
@@ -117,11 +136,15 @@ func (m *model) refundTickets(h *modelHold, tickets []*modelTicket, amount int64
 	case keepFees:
 		keep = o.partOf(fees, min(value, fees.sum()))
 	}
+	if value-keep.sum() > most {
+		keep = o.partOf(lines, value-most)
+	}
 	for bps, part := range keep {
 		o.kept.add(bps, part.sum, part.tax)
 	}
 	gets = max(amount, value-keep.sum())
 	m.book(o, holdfast.LedgerRefund, gets)
+	granted()
 	return gets
 }
 
@@ -155,13 +178,16 @@ func (m *model) refundInFull(h *modelHold, tickets []*modelTicket) (gets int64) 
 	return gets
 }
 
-func (m *model) noteManualRefund(o *modelOrder, amount int64, reference string) {
+func (m *model) noteManualRefund(o *modelOrder, amount int64, reference string, way holdfast.PaymentWay) {
 	o.manualRefunds = append(o.manualRefunds,
-		holdfast.ManualRefund{At: holdfast.WallTime(m.wallMs), AmountMinor: amount, Reference: reference})
+		holdfast.ManualRefund{At: holdfast.WallTime(m.wallMs), AmountMinor: amount, Reference: reference, Way: way})
 }
 
 // isDisputed reports whether a dispute is open. p may be nil.
 func (p *modelPayment) isDisputed() bool { return p != nil && p.dispute == holdfast.DisputeOpened }
+
+// isChargedBack reports whether a dispute was lost. p may be nil.
+func (p *modelPayment) isChargedBack() bool { return p != nil && p.dispute == holdfast.DisputeLost }
 
 func (p *modelPayment) refundedByProvider() int64 {
 	return p.ledger.Refunded - p.ledger.ManuallyRefunded
@@ -271,14 +297,23 @@ func (m *model) dispute(e *modelEvent, c *command.Dispute) holdfast.Outcome {
 	switch c.State {
 	case holdfast.DisputeOpened:
 		m.bookFor(p, holdfast.LedgerDisputeOpened, amount)
-		if p.order != nil {
-			m.notify(p.order, modelEffect{reason: holdfast.NotificationDisputed})
-		}
 	case holdfast.DisputeWon:
 		m.bookFor(p, holdfast.LedgerDisputeWon, amount)
 	case holdfast.DisputeLost:
 		p.ledger.ChargedBack += amount
 		m.deduct(p, holdfast.LedgerChargeback, amount)
+	}
+	if p.order != nil {
+		message := modelEffect{reason: map[holdfast.DisputeState]holdfast.NotificationReason{
+			holdfast.DisputeOpened: holdfast.NotificationDisputed,
+			holdfast.DisputeWon:    holdfast.NotificationDisputeWon,
+			holdfast.DisputeLost:   holdfast.NotificationDisputeLost,
+		}[c.State]}
+		m.notify(p.order, message)
+		for _, move := range p.order.order.moves {
+			m.callWebhook(move.to, message)
+			m.tellHolders(move.to, move.to.order.tickets, message.reason)
+		}
 	}
 	m.payOut(p)
 	return holdfast.OK
@@ -300,6 +335,7 @@ func (m *model) reportRefunds(e *modelEvent, c *command.ReportRefunds) holdfast.
 	p.ledger.Refunded += more
 	if more > 0 {
 		m.deduct(p, holdfast.LedgerProviderRefund, more)
+		m.callWebhook(p.order, modelEffect{reason: holdfast.NotificationRefunded, amount: more})
 		return holdfast.OK
 	}
 	// A refund that seemed complete has failed. The buyer is owed it again, unless a chargeback has returned it.
@@ -315,6 +351,7 @@ func (m *model) reportRefunds(e *modelEvent, c *command.ReportRefunds) holdfast.
 			p.current = failed
 		}
 		m.bookFor(p, holdfast.LedgerRefundFailed, owed)
+		m.callWebhook(p.order, modelEffect{reason: holdfast.NotificationRefundFailed})
 	}
 	return holdfast.OK
 }

@@ -50,14 +50,15 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 		}
 	case *command.Scan:
 		if r.Outcome == holdfast.OK {
-			r.Scan = e.scanView(c.Scan)
+			r.Scan = e.scanAnswer(c.Scan)
 		}
-		if r.Outcome == holdfast.OK && r.Scan == nil && e != nil {
-			r.Scan = m.unrecordedScan(c)
+		unrecorded := r.Outcome == holdfast.OK && r.Scan == nil || r.Outcome == holdfast.ScansFull && c.OfflineMs == 0
+		if unrecorded && e != nil && !e.isDeleted() {
+			r.Scan = m.unrecordedScan(e, c)
 		}
 	case *command.UndoScan:
 		if r.Outcome == holdfast.OK {
-			r.Scan = e.scanView(c.Scan)
+			r.Scan = e.scanAnswer(c.Scan)
 		}
 	case *command.CancelPayment:
 		m.fillHoldUnlessUnknown(e, c.Hold, r)

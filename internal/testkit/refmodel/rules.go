@@ -30,6 +30,7 @@ var ruleOf = byKind(
 	forEvent((*model).retryEffect),
 	forEvent((*model).markRefunded),
 	forShard((*model).setRestoreEpoch),
+	forShard((*model).subscribe),
 
 	forEvent((*model).refund),
 	forEvent((*model).returnOrder),

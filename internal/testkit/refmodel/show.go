@@ -146,8 +146,8 @@ func (m *model) moveTickets(e *modelEvent, c *command.MoveTickets) holdfast.Outc
 		return holdfast.MoveNotAllowed
 	}
 
+	h.endOffers(tickets)
 	for _, t := range tickets {
-		h.endOffer(t)
 		t.moved = true
 	}
 	m.returnSeats(h, tickets)
@@ -166,10 +166,7 @@ func (m *model) moveTickets(e *modelEvent, c *command.MoveTickets) holdfast.Outc
 	if o.paidBy != h {
 		o.paidBy.order.moves = append(o.paidBy.order.moves, modelDateMove{held, paidTickets(tickets), m.wallMs})
 	}
-	if e.spec.Notify {
-		m.addEffect(e, modelEffect{kind: holdfast.EffectNotify, order: h, reason: holdfast.NotificationDateChanged,
-			tickets: numbersOf(tickets)})
-	}
+	m.callWebhook(h, modelEffect{reason: holdfast.NotificationDateChanged, tickets: numbersOf(tickets)})
 	m.notify(held, modelEffect{reason: holdfast.NotificationDateChanged})
 	return holdfast.OK
 }

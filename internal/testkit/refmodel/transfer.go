@@ -1,6 +1,7 @@
 package refmodel
 
 import (
+	"math"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -84,8 +85,23 @@ func (m *model) offerTicket(e *modelEvent, c *command.OfferTicket) holdfast.Outc
 	if len(c.Person) > 0 {
 		e.persons[x.ID.Hold()] = c.Person
 	}
+	m.callWebhook(h, about(t, holdfast.NotificationTransferOffered))
 	m.tellFriend(h, x, holdfast.NotificationTransferOffered)
 	return holdfast.OK
+}
+
+// about returns a message about one ticket.
+func about(t *modelTicket, reason holdfast.NotificationReason) modelEffect {
+	return modelEffect{reason: reason, tickets: []holdfast.TicketNumber{t.Number}}
+}
+
+// endOffers is endOffer for several tickets, the latest offer first.
+func (h *modelHold) endOffers(tickets []*modelTicket) {
+	for _, x := range slices.Backward(h.order.transfers) {
+		if t := h.order.tickets[x.Ticket-1]; x.State == holdfast.TransferOffered && slices.Contains(tickets, t) {
+			h.endOffer(t)
+		}
+	}
 }
 
 // endOffer withdraws the ticket's offer, if it has one.
@@ -94,6 +110,7 @@ func (h *modelHold) endOffer(t *modelTicket) {
 		if x.State == holdfast.TransferOffered {
 			x.State = holdfast.TransferWithdrawn
 			delete(h.event.persons, x.ID.Hold())
+			h.event.shard.callWebhook(h, about(t, holdfast.NotificationOfferWithdrawn))
 		}
 	}
 }
@@ -135,10 +152,7 @@ func (m *model) acceptTicket(e *modelEvent, c *command.AcceptTicket) holdfast.Ou
 		return outcome
 	}
 	from := h.takeBack(t)
-	about := modelEffect{
-		reason:  holdfast.NotificationPassedOn,
-		tickets: []holdfast.TicketNumber{t.Number},
-	}
+	message := about(t, holdfast.NotificationPassedOn)
 	x.AcceptedAt = holdfast.WallTime(m.wallMs)
 	t.PassedOnVersion = t.Version
 	if len(c.Person) > 0 {
@@ -146,24 +160,20 @@ func (m *model) acceptTicket(e *modelEvent, c *command.AcceptTicket) holdfast.Ou
 	}
 	if h.hasAddress() && x.MailHash == h.order.mail {
 		x.State = holdfast.TransferPast
-		about.reason = holdfast.NotificationRecalled
+		message.reason = holdfast.NotificationRecalled
 		m.tellFriend(h, from, holdfast.NotificationPassedOn)
-		m.notifyBuyer(h, about)
+		m.notifyBuyer(h, message)
 		return holdfast.OK
 	}
 	x.State = holdfast.TransferAccepted
 	t.Holder = x.ID
 	m.tellFriend(h, x, holdfast.NotificationTicketReceived)
 	if from == nil {
-		m.notifyBuyer(h, about)
+		m.notifyBuyer(h, message)
 		return holdfast.OK
 	}
 	m.tellFriend(h, from, holdfast.NotificationPassedOn)
-	if e.spec.Notify {
-		about.kind = holdfast.EffectNotify
-		about.order = h
-		m.addEffect(e, about)
-	}
+	m.callWebhook(h, message)
 	return holdfast.OK
 }
 
@@ -228,12 +238,34 @@ func (m *model) returnTicket(e *modelEvent, c *command.ReturnTicket) holdfast.Ou
 		return h.mayChangeHands(t)
 	case h.order.state == holdfast.OrderCapturing:
 		return holdfast.ReturnTooEarly
+	case !m.publicCouldBuy(h, t):
+		return holdfast.ReturnUnsellable
 	}
 	h.endOffer(t)
 	t.returns++
 	m.returnSeats(h, []*modelTicket{t})
 	m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationReturned, tickets: []holdfast.TicketNumber{t.Number}})
 	return holdfast.OK
+}
+
+// publicCouldBuy reports whether a buyer without a code could get the ticket's seat, if it were free.
+func (m *model) publicCouldBuy(h *modelHold, t *modelTicket) bool {
+	e := h.event
+	if e.isReturnedSeat(t.Seat) || !e.spec.SellsToEveryone(e.units[t.Seat].specAllocation, m.wallMs) {
+		return false
+	}
+	isReturnedSpace := func(other *modelTicket) bool {
+		return h.awaitsResale(other) && e.units[other.Seat].access == eventspec.WheelchairSpace
+	}
+	return e.units[t.Seat].access != eventspec.CompanionSeat || e.spec.Accessible.Allocation == holdfast.Public ||
+		e.isReleased(t.Seat) || slices.ContainsFunc(h.order.tickets, isReturnedSpace)
+}
+
+// isReturnedSeat reports whether some ticket waits for the resale of the seat.
+func (e *modelEvent) isReturnedSeat(seat holdfast.SeatIndex) bool {
+	return slices.ContainsFunc(e.orders, func(h *modelHold) bool {
+		return slices.ContainsFunc(h.order.tickets, func(t *modelTicket) bool { return t.Seat == seat && h.awaitsResale(t) })
+	})
 }
 
 // awaitsResale reports whether the buyer has given up the ticket's seat, and has no refund yet.
@@ -257,6 +289,12 @@ func (m *model) withdrawReturn(e *modelEvent, c *command.WithdrawReturn) holdfas
 	case e.units[t.Seat].state != holdfast.Free:
 		return holdfast.SeatTaken
 	}
+	m.takeBackReturn(h, t)
+	return holdfast.OK
+}
+
+func (m *model) takeBackReturn(h *modelHold, t *modelTicket) {
+	e := h.event
 	t.SeatReturned = false
 	h.units = nil
 	for _, other := range h.order.tickets {
@@ -266,11 +304,7 @@ func (m *model) withdrawReturn(e *modelEvent, c *command.WithdrawReturn) holdfas
 	}
 	e.setUnits([]holdfast.SeatIndex{t.Seat}, h, holdfast.Held)
 	e.setUnits([]holdfast.SeatIndex{t.Seat}, h, holdfast.Sold)
-	m.notifyBuyer(h, modelEffect{
-		reason:  holdfast.NotificationReturnWithdrawn,
-		tickets: []holdfast.TicketNumber{t.Number},
-	})
-	return holdfast.OK
+	m.notifyBuyer(h, about(t, holdfast.NotificationReturnWithdrawn))
 }
 
 // refundResales refunds, in the order of their seats, the returned tickets whose seats are blocked, or are sold for a
@@ -286,7 +320,7 @@ func (m *model) refundResales(e *modelEvent) {
 	var due []resale
 	for _, h := range e.orders {
 		for _, t := range h.order.tickets {
-			if at := &e.units[t.Seat]; h.awaitsResale(t) &&
+			if at := &e.units[t.Seat]; h.awaitsResale(t) && t.Door == "" &&
 				(at.state == holdfast.Blocked || at.state == holdfast.Sold &&
 					at.hold.order.state != holdfast.OrderCapturing && at.hold.order.state != holdfast.OrderUnpaid) {
 				due = append(due, resale{h, t})
@@ -296,9 +330,27 @@ func (m *model) refundResales(e *modelEvent) {
 	slices.SortFunc(due, func(a, b resale) int { return int(a.t.Seat) - int(b.t.Seat) })
 	for _, r := range due {
 		tickets := []*modelTicket{r.t}
-		gets := m.refundTickets(r.h, tickets, 0, e.spec.PaymentRules.KeepFees)
+		gets := m.refundAtMost(r.h, tickets, 0, e.spec.PaymentRules.KeepFees, r.h.resaleEarns(r.t))
 		r.h.order.owe(gets, tickets)
 		m.tellOfVoidTickets(r.h, tickets, gets)
 		m.afterRefund(r.h)
 	}
+}
+
+// resaleEarns returns what the next buyer has paid for the seat of a returned ticket. There is no limit if the organizer has
+// taken the seat.
+func (h *modelHold) resaleEarns(t *modelTicket) int64 {
+	at := h.event.units[t.Seat]
+	if at.state == holdfast.Blocked {
+		return math.MaxInt64
+	}
+	next := at.hold.order
+	sold := first(next.tickets, func(other *modelTicket) bool { return other.Seat == t.Seat && !other.SeatReturned })
+	switch {
+	case sold.reseated, next.kind == holdfast.SoldComplimentary, next.kind == holdfast.SoldByMove:
+		return math.MaxInt64
+	case len(h.order.openTickets()) == 1:
+		return sold.Amounts.Total() + next.orderFee.Total()
+	}
+	return sold.Amounts.Total()
 }

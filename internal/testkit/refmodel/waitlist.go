@@ -14,24 +14,39 @@ import (
 
 // modelWaiter is a buyer on the waitlist. An event lists them by position, and then in the order in which they joined.
 type modelWaiter struct {
-	buyer    holdfast.BuyerID
-	position holdfast.QueuePosition
-	section  holdfast.SectionIndex
-	tier     holdfast.TierIndex
-	count    uint8
-	offer    holdfast.HoldID // the id of the future offer, if it is to be mailed
+	buyer      holdfast.BuyerID
+	position   holdfast.QueuePosition
+	section    holdfast.SectionIndex
+	tier       holdfast.TierIndex
+	count      uint8
+	wheelchair bool
+	offer      holdfast.HoldID // the id of the future offer, if it is to be mailed
 }
 
 func (w *modelWaiter) byMail() bool { return !w.offer.IsZero() }
 
 // selection returns the seats that the buyer waits for.
 func (w *modelWaiter) selection(e *modelEvent) []command.SeatSelection {
+	if w.wheelchair {
+		return []command.SeatSelection{{Kind: command.SelectWheelchair, Section: w.section, Tier: w.tier, Count: w.count}}
+	}
 	if int(w.section) < len(e.spec.Sections) && len(e.spec.Sections[w.section].Rows) == 0 {
 		return []command.SeatSelection{{Kind: command.SelectGeneral, Section: w.section, Count: w.count}}
 	}
 	return []command.SeatSelection{
 		{Kind: command.SelectBest, Section: w.section, Tier: w.tier, Count: w.count, Adjacent: true},
 	}
+}
+
+func (w *modelWaiter) allocation(e *modelEvent) holdfast.AllocationIndex {
+	if w.wheelchair {
+		return e.spec.Accessible.Allocation
+	}
+	return holdfast.Public
+}
+
+func (w *modelWaiter) isImpossible(e *modelEvent) bool {
+	return w.wheelchair && (w.allocation(e) == holdfast.Public || w.count > 4)
 }
 
 // waitlistRank returns how many are ahead of the buyer on the waitlist, or -1 if the buyer is not on it.
@@ -47,7 +62,8 @@ func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Ou
 	case e == nil:
 		return holdfast.EventUnknown
 	}
-	w := &modelWaiter{buyer: c.Key.Buyer(), section: c.Section, tier: c.Tier, count: c.Count, offer: c.Offer}
+	w := &modelWaiter{buyer: c.Key.Buyer(), section: c.Section, tier: c.Tier, count: c.Count, offer: c.Offer,
+		wheelchair: c.Wheelchair}
 	if outcome := cmp.Or(m.checkTurnForWaitlist(e, c), m.checkWaiter(e, w)); outcome != 0 {
 		return outcome
 	}
@@ -110,7 +126,7 @@ func (m *model) checkWaiter(e *modelEvent, w *modelWaiter) holdfast.Outcome {
 	switch number := m.checkNumber(e.newHold(w.offer, w.buyer), int(w.count)); {
 	case e.audience() != eventspec.ForEveryone:
 		return holdfast.CodeRequired
-	case !e.validSelections(holdfast.Public, w.selection(e)),
+	case w.isImpossible(e), !e.validSelections(w.allocation(e), w.selection(e)),
 		int(w.tier) < len(e.spec.Tiers) && e.spec.Tiers[w.tier].Extra:
 		return holdfast.SelectionInvalid
 	case number == holdfast.HoldTooLarge:
@@ -119,7 +135,7 @@ func (m *model) checkWaiter(e *modelEvent, w *modelWaiter) holdfast.Outcome {
 		return holdfast.BuyerHasHold
 	case number != holdfast.OK:
 		return number
-	case e.pick(e.newSeatRequest(holdfast.Public, w.selection(e), nil)).outcome == holdfast.OK:
+	case e.pick(e.newSeatRequest(e.allocationFor(w.allocation(e), holdfast.AccessCode{}), w.selection(e), nil)).outcome == holdfast.OK:
 		return holdfast.WaitlistNotNeeded
 	case e.waitlistRank(w.buyer) < 0 && len(e.waitlist) >= m.limits.waitlist:
 		return holdfast.WaitlistFull
@@ -171,10 +187,10 @@ func (m *model) offerWaitlists() {
 				break
 			}
 			empty := e.newHold(w.offer, w.buyer)
-			if m.hasOtherHold(e, w.buyer) || m.checkNumber(empty, int(w.count)) != holdfast.OK {
+			if w.isImpossible(e) || m.hasOtherHold(e, w.buyer) || m.checkNumber(empty, int(w.count)) != holdfast.OK {
 				continue
 			}
-			h, outcome := m.choose(empty, holdfast.Public, holdfast.AccessCode{}, w.selection(e))
+			h, outcome := m.choose(empty, w.allocation(e), holdfast.AccessCode{}, w.selection(e))
 			if outcome == holdfast.OK {
 				m.makeOffer(w, h)
 			}

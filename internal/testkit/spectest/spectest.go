@@ -83,7 +83,6 @@ func Any(t *rapid.T) eventspec.Spec {
 	s.Queue = queueRules(t)
 	phases(t, &s)
 	s.PaymentRules = paymentRules(t)
-	s.Notify = rapid.Bool().Draw(t, "notify")
 	s.Details = details(t)
 	text := rapid.StringMatching(`[A-Za-zäß ]{0,60}`)
 	if rapid.Bool().Draw(t, "seller") {

@@ -245,6 +245,8 @@ var texts = map[string]string{
 	"move_not_allowed": locale.Message(
 		"A friend holds one of the tickets, the new seats are not as many as the tickets, " +
 			"or the date cannot take them. Recall the ticket, or choose one seat for each."),
+	"return_unsellable": locale.Message(
+		"This seat is not sold to the public, so nobody could buy it. The ticket stays valid. Please ask the organizer."),
 	"return_too_early": locale.Message(
 		"The payment is not complete yet. The ticket stays valid. Try again in a few minutes."),
 }

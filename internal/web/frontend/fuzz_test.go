@@ -164,7 +164,6 @@ func (f *shopFuzzer) newEvent(sort int) fuzzedEvent {
 		spec.Sections[0].Rows[0].Seats = 12
 	}
 	spec.Name = fmt.Sprint("event-", f.Uint32())
-	spec.Notify = f.oneIn(2)
 	spec.Queue.Enabled = sort == 1 || sort > 1 && f.oneIn(2)
 	spec.HoldRules.HoldTTLMs = 20_000
 	spec.HoldRules.PayWindowMs = 30_000

@@ -161,6 +161,7 @@ func newPriceWorld(t *testing.T, seed uint64) *priceWorld {
 	t.Cleanup(hooks.Close)
 	w.bank.handlers = map[holdfast.EffectKind]settlement.EffectHandler{
 		holdfast.EffectReceipt: receipts.Handle, holdfast.EffectNotify: hooks.Handle}
+	must(t, webhook.Subscribe(t.Context(), w.g.client, ""))
 	w.site = w.g.serve(w.bank.payments, withoutLimits, func(c *Config) { c.Persons = vault })
 	return w
 }

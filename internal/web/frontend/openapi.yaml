@@ -842,6 +842,7 @@ components:
         count: {type: integer}
         tier: {type: integer}
         section: {type: integer, description: needed to choose between seats and general admission}
+        accessible: {type: boolean, description: 'accessible makes the first of the seats a wheelchair space, and the others seats for companions.'}
         mail: {type: string, description: 'mail is the address to which offers are sent. It is required for visitors without a queue entry. It counts only after its owner has opened the link that is mailed to it, unless the visitor is signed in with it.'}
       additionalProperties: false
       type: object

@@ -624,6 +624,7 @@ paths:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/InvoiceCancellation"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -637,6 +638,7 @@ paths:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/InvoicePayment"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -1469,7 +1471,7 @@ components:
       description: Answer is the buyer's answer to a question of the checkout, which may have been removed since.
     Attendance:
       properties:
-        tickets: {type: integer, description: 'valid tickets, without vouchers'}
+        tickets: {type: integer, description: 'tickets that are valid or have entered, without vouchers'}
         arrived: {type: integer, description: tickets that have entered at least once}
         inside: {type: integer, description: tickets that are inside now}
         conflicts: {type: integer, description: entries too many}
@@ -1575,15 +1577,16 @@ components:
     CashierTotal:
       properties:
         cashier: {type: string, description: as in holdfast.Order.cashier}
-        by: {type: string, description: 'the name of a holdfast.SaleKind, such as cash'}
+        by: {type: string, description: 'cash, card, transfer, invoice or complimentary'}
         currency: {type: string, pattern: '^[a-z]{3}$'}
         orders: {type: integer}
         tickets: {type: integer}
         sold_minor: {type: integer, description: 'sold_minor is the total of those orders at their sale. It includes invoices that are open, or were cancelled later.'}
-        refunded_minor: {type: integer, description: 'refunded_minor is what this cashier paid out, no matter who sold the orders, or when. It includes what was cancelled or refunded of the open invoices that this cashier sold.'}
+        collected_minor: {type: integer, description: collected_minor is what this cashier took in this way for invoices that were open.}
+        refunded_minor: {type: integer, description: 'refunded_minor is what this cashier paid out in this way, no matter who sold the orders, or when. It includes what was cancelled or refunded of the open invoices that this cashier sold.'}
       additionalProperties: false
       type: object
-      required: [cashier, by, currency, orders, tickets, sold_minor, refunded_minor]
+      required: [cashier, by, currency, orders, tickets, sold_minor, collected_minor, refunded_minor]
       description: CashierTotal is what one cashier has sold and paid out in one way of payment and one currency.
     Check:
       properties:
@@ -2084,6 +2087,7 @@ components:
         version: {type: integer, description: a code with a lower version was replaced}
         passed_on_version: {type: integer, description: a code with a lower version was passed on}
         refusal: {type: string, description: 'the verdict, if the ticket is not valid'}
+        invoice_open: {type: boolean, description: 'it enters, but is not paid for yet'}
         voucher: {type: boolean}
         seat: {type: string}
         price_type: {type: string}
@@ -2218,6 +2222,18 @@ components:
       type: object
       required: [role]
       description: InvitationRequest describes an invitation.
+    InvoiceCancellation:
+      properties:
+        even_if_used: {type: boolean, description: cancel it although some of its tickets have entered}
+      additionalProperties: false
+      type: object
+      description: InvoiceCancellation cancels an order whose invoice is open.
+    InvoicePayment:
+      properties:
+        by: {type: string, description: 'cash, card or transfer, the default'}
+      additionalProperties: false
+      type: object
+      description: InvoicePayment says how the money of an invoice has arrived.
     Ledger:
       properties:
         months: {items: {$ref: '#/components/schemas/LedgerMonth'}, type: array}
@@ -2281,15 +2297,17 @@ components:
       properties:
         at: {type: string}
         amount_minor: {type: integer}
+        by: {type: string, description: 'cash, card or transfer'}
         author: {type: string}
         reference: {type: string}
       additionalProperties: false
       type: object
-      required: [at, amount_minor, reference]
+      required: [at, amount_minor, by, reference]
       description: ManualRefund is a refund that the organizer paid outside the provider, for example by bank transfer.
     ManualRefundRequest:
       properties:
         reference: {type: string, description: the reference of your transfer; no account numbers}
+        by: {type: string, description: 'cash, card or transfer, the default'}
       additionalProperties: false
       type: object
       required: [reference]
@@ -2736,6 +2754,9 @@ components:
         amount: {$ref: '#/components/schemas/Money', description: for the buyer}
         kept_minor: {type: integer, description: for the organizer}
         tickets: {items: {type: string}, type: array, description: names}
+        used: {items: {type: string}, type: array, description: 'Of those tickets: the ones that have entered, whose guests are still inside, and that friends of the buyer hold.'}
+        inside: {items: {type: string}, type: array}
+        passed_on: {items: {type: string}, type: array}
         parts: {items: {$ref: '#/components/schemas/RefundPart'}, type: array, description: they add up to the amount}
         paid_by: {type: string, description: 'The kind of the order that has paid, such as payment or cash. For tickets from another date that is the earlier order.'}
       additionalProperties: false
@@ -2765,7 +2786,9 @@ components:
         tickets: {items: {type: string}, type: array, description: 'each by its number in the order, its name or its id'}
         seats: {items: {type: string}, type: array, description: 'each as SECTION/ROW/NUMBER, or one unit of a standing section or extra'}
         amount_minor: {type: integer, description: 'What the buyer gets instead of what the tickets cost. Without tickets, they all stay valid.'}
-        keep_seats: {type: boolean, description: do not put the seats on sale again}
+        keep_seats: {type: boolean, description: block the seats instead of putting them on sale again}
+        even_if_used: {type: boolean, description: also refund tickets that have entered; the seats of guests who are inside are blocked}
+        by: {type: string, description: 'How you have paid the money out yourself. The default is the way of a sale at the counter, and otherwise transfer.'}
         reason: {type: string, description: 'Who asked: buyer, the default, for whom the event''s rules may keep fees; or organizer.'}
         manual_reference: {type: string, description: 'The reference of your own transfer or cash payment, without the buyer''s name. The provider then refunds nothing.'}
         owed: {type: boolean, description: 'With manual_reference: refund nothing new, but record that you have paid out what a cancellation or a return left you owing for an order that was not paid online. The order''s other tickets stay valid.'}
@@ -2839,7 +2862,9 @@ components:
         at: {type: string, format: date-time}
         offline: {type: boolean}
         undone: {type: boolean}
-        conflict: {type: boolean, description: 'conflict: the ticket has entered twice, or an offline door has admitted it although it is not valid.'}
+        invoice_open: {type: boolean, description: 'invoice_open: the guest may pass, but the order''s invoice is not paid. Lists of scans lack it.'}
+        earlier: {type: boolean, description: 'earlier: it was made for the date from which the event was postponed, and counts for nothing.'}
+        conflict: {type: boolean, description: 'conflict: the ticket has entered twice, an offline door has admitted it although it was not valid, or it was given up before its offline entry was known.'}
         other_door: {type: string, description: 'other_door and other_at name the ticket''s other entry, if it is already in or has entered twice.'}
         other_at: {type: string, format: date-time}
       additionalProperties: false
@@ -2861,7 +2886,7 @@ components:
         code: {type: string, description: the text of the QR code}
         alternative: {type: string, description: alternative is another reading of the same keystrokes of a hand scanner. It is used if code has no valid signature.}
         ticket: {type: string, description: 'a name such as K7M3QXA-2, for a guest without a code'}
-        door: {type: string, description: 'the name of the door, at most 32 bytes'}
+        door: {type: string, description: 'the name of the door, at most 32 characters'}
         out: {type: boolean, description: 'the guest leaves, and may enter again'}
         vouchers: {type: boolean, description: the door takes vouchers for extras instead of tickets}
         offline_at: {type: string, format: date-time, description: 'offline_at says that the door has already let the guest pass, at this time.'}
@@ -2980,6 +3005,7 @@ components:
         by: {type: string, description: 'cash, card, invoice or complimentary'}
         paid: {type: boolean, description: the invoice is paid already; otherwise it is open}
         reference: {type: string, description: 'such as an invoice''s number; it is kept for good, so use no name'}
+        without_fees: {type: boolean, description: leave out the fees of the online shop}
         total_minor: {type: integer, description: 'total_minor, if given, is what the tickets must cost with fees and tax. Otherwise nothing is sold.'}
         name: {type: string}
         mail: {type: string, description: gets the tickets}
@@ -3166,7 +3192,7 @@ components:
       additionalProperties: false
       type: object
       required: [id, url, made_by, failed]
-      description: 'Webhook gets the changes of orders, from each of the organization''s events whose file has "notify: true".'
+      description: Webhook gets the changes of orders, from all of the organization's events.
     WebhookList:
       properties:
         items: {items: {$ref: '#/components/schemas/Webhook'}, type: array}

@@ -10,6 +10,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/present"
@@ -96,7 +99,16 @@ func (s *Service) writeChangeTicket(p *server.PageRequest, t heldTicket, wrong m
 		v.OfferedUntil = acceptDeadline(p, c.offer)
 		v.OfferedTo = s.personOf(p.Request, c.offer.ID.Hold()).Mail
 	}
-	if c.canReturn || c.returned {
+	if c.canReturn {
+		outcome, err := conn.Ask(p.Context(), s.cfg.Client, p.Event.Ref, query.ReturnPreview,
+			command.ReturnTicket{Order: t.link.order.ID, Ticket: t.Ticket.Number, Version: t.Ticket.Version})
+		if err != nil {
+			return err
+		}
+		v.Unsellable = outcome == holdfast.ReturnUnsellable
+		v.CanReturn = !v.Unsellable
+	}
+	if v.CanReturn || c.returned {
 		preview, err := s.cfg.Client.PreviewReturn(p.Context(), p.Event.Ref, t.link.order.ID, t.Seat)
 		if err != nil {
 			return err

@@ -10,10 +10,11 @@ import (
 // in words, and empty if there is none.
 type ChangeTicketView struct {
 	Frame
-	Event   EventHead
-	Seat    Seat
-	Action  string // where the forms are posted
-	Tickets string // the page from which the visitor came
+	Unsellable bool // the event takes returns, but the public could not buy this seat
+	Event      EventHead
+	Seat       Seat
+	Action     string // where the forms are posted
+	Tickets    string // the page from which the visitor came
 
 	CanPassOn   bool
 	PassOnUntil string

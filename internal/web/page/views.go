@@ -444,8 +444,9 @@ type TicketList struct {
 // WaitlistView is the waitlist for returned tickets: /e/EVENT/waitlist.
 type WaitlistView struct {
 	Frame
-	Event EventHead
-	Sale  Sale
+	HasWheelchairSpaces bool
+	Event               EventHead
+	Sale                Sale
 	// ReservedUntilMs is the Unix time in milliseconds by which all current holds will be sold or expired; 0 if
 	// unknown.
 	ReservedUntilMs int64

@@ -201,10 +201,10 @@ func buy(
 			{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}},
 		},
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox"},
-		Notify:       true,
 	})
 	must(t, err)
 	must(t, conn.Of(w.client).Send(ctx, applied.EventRef, &command.SetSale{State: holdfast.SaleOpen}))
+	must(t, webhook.Subscribe(ctx, w.client, ""))
 	event = applied.EventRef
 	watching, stop := context.WithCancel(ctx)
 	var watched sync.WaitGroup

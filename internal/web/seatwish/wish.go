@@ -88,7 +88,7 @@ func (w *Wish) Text() string {
 	return text
 }
 
-// Parse reverses Wish.text. It returns nil unless text is a valid wish for the event.
+// Parse reverses Wish.Text. It returns nil unless text is a valid wish for the event.
 func Parse(text string, spec *eventspec.Spec) *Wish {
 	var n []int
 	for field := range strings.SplitSeq(text, ".") {

@@ -25,6 +25,8 @@ type JoinWaitlistRequest struct {
 	Count   int  `json:"count"`
 	Tier    *int `json:"tier,omitempty"`
 	Section *int `json:"section,omitempty"` // needed to choose between seats and general admission
+	// Accessible makes the first of the seats a wheelchair space, and the others seats for companions.
+	Accessible bool `json:"accessible,omitempty"`
 	// Mail is the address to which offers are sent. It is required for visitors without a queue entry. It counts
 	// only after its owner has opened the link that is mailed to it, unless the visitor is signed in with it.
 	Mail string `json:"mail,omitempty"`
@@ -77,7 +79,13 @@ func (s *Service) addToWaitlist(r *server.Request, entry *queuehttp.Entry,
 		}
 	}
 	best := BestRequest{Count: body.Count, Tier: body.Tier, Section: body.Section}
-	if best.Section == nil {
+	if body.Accessible && r.Event.Spec().Accessible.Allocation == holdfast.Public {
+		return response, apierror.Invalid("accessible", "the event has no wheelchair spaces")
+	}
+	if most := 1 + eventspec.CompanionsPerSpaceMax; body.Accessible && body.Count > most {
+		return response, apierror.Invalid("count", "at most %d: a wheelchair space and its companions", most)
+	}
+	if best.Section == nil && !body.Accessible {
 		best.Section = standingSection(r.Event.Spec(), body.Tier)
 	}
 	want, err := best.validate()
@@ -88,7 +96,7 @@ func (s *Service) addToWaitlist(r *server.Request, entry *queuehttp.Entry,
 		return response, apierror.Invalid("tier", "the waitlist is for tickets, not for extras")
 	}
 	wish := waitlistWish{Key: entry.Token.Key[:], Token: entry.TokenText, Count: want.Count, Tier: want.Tier,
-		Section: want.Section}
+		Section: want.Section, Wheelchair: body.Accessible}
 	if !hasToken || body.Mail != "" {
 		if !s.canMailOffers() {
 			return response, signin.ErrTokenMissing
@@ -164,7 +172,7 @@ func standingSection(spec *eventspec.Spec, tier *int) (section *int) {
 // submitWish puts the visitor on the waitlist. If the wish has a mail address, that must have been confirmed.
 func (s *Service) submitWish(r *server.Request, entry *queuehttp.Entry, wish waitlistWish) (err error) {
 	join := command.JoinWaitlist{Proof: entry.EntryRef(r).Proof(), WithoutEntry: entry.TokenText == "",
-		Count: wish.Count, Tier: wish.Tier, Section: wish.Section}
+		Count: wish.Count, Tier: wish.Tier, Section: wish.Section, Wheelchair: wish.Wheelchair}
 	if wish.Mail != "" {
 		if wait, ok := s.waitlistJoins.Take(r.Address); !ok {
 			return r.LimitExceeded(wait, "too_many_waitlist_joins",
@@ -224,7 +232,8 @@ func (s *Service) waitlistPage(p *server.PageRequest) error {
 	}
 	v := page.WaitlistView{Frame: p.Frame, Event: present.EventHead(p), Sale: present.CurrentSale(p),
 		Tiers: present.Tiers(p), Sections: present.Sections(p), PerHold: present.SeatsPerHold(p),
-		Request: seatRequest(p.Request), NeedsMail: s.canMailOffers()}
+		Request: seatRequest(p.Request), NeedsMail: s.canMailOffers(),
+		HasWheelchairSpaces: p.View.Event.Spec.Accessible.Allocation != holdfast.Public}
 	if p.View.Queue != nil {
 		v.Length = int(p.View.Queue.Waitlisted)
 	}
@@ -259,7 +268,7 @@ func (s *Service) waitlistForm(p *server.PageRequest) error {
 	} else {
 		best := readBestSeatsForm(p.Request)
 		response, err = s.addToWaitlist(p.Request, &entry, JoinWaitlistRequest{Count: best.Count, Tier: best.Tier,
-			Section: best.Section, Mail: p.PostFormValue("mail")})
+			Section: best.Section, Mail: p.PostFormValue("mail"), Accessible: p.PostFormValue("accessible") != ""})
 	}
 	switch {
 	case errors.Is(err, holdfast.SessionRequired):

@@ -28,6 +28,7 @@ type waitlistWish struct {
 	Count          uint8
 	Tier           holdfast.TierIndex
 	Section        holdfast.SectionIndex
+	Wheelchair     bool  `json:",omitempty"`
 	Until          int64 // when the link expires, in Unix seconds
 }
 

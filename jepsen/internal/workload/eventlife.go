@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 // eventLife is a workload that takes events from the draft to the cancellation and out of memory, and moves them between the
@@ -164,6 +165,10 @@ func (l *life) abandonPayments(p purchase) {
 func (l *life) reseat(p purchase) {
 	from := []holdfast.SeatIndex{1}
 	l.send(holdfast.OK, &command.GiveOutTickets{Order: p.hold.Order()})
+	l.step("subscribe", func(ctx context.Context) error {
+		_, err := conn.Of(l.Client).SubmitToShard(ctx, l.event.Shard, &command.Subscribe{Organization: "without-events"})
+		return err
+	})
 	l.send(holdfast.OK, &command.CorrectPerson{Order: p.hold.Order(), Ciphertext: []byte("corrected")})
 	l.send(holdfast.SeatTaken, &command.ReseatOrder{Order: p.hold.Order(), From: from, To: []holdfast.SeatIndex{2}})
 	l.send(holdfast.OK,

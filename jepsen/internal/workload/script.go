@@ -106,6 +106,13 @@ func (s *script) step(what string, f func(context.Context) error) {
 
 // send has the event's shard execute a command exactly once, and expects the given outcome.
 func (s *script) send(want holdfast.Outcome, cmd command.Command) {
+	if got := s.submit(cmd); got.Outcome != want {
+		s.fail(command.KindOfCommand(cmd).String(), fmt.Errorf("the answer is %s %s, want %s", got.Outcome, got.Reason, want))
+	}
+}
+
+// submit is send without an expectation. The result is zero if the script has failed.
+func (s *script) submit(cmd command.Command) (result command.Result) {
 	maybeExecuted := false
 	s.step(command.KindOfCommand(cmd).String(), func(ctx context.Context) error {
 		for {
@@ -118,13 +125,13 @@ func (s *script) send(want holdfast.Outcome, cmd command.Command) {
 				return errOutcomeLost
 			case retry.OutsideValidity(results[0].Outcome):
 				cmd.Head().ID = holdfast.CommandID{}
-			case results[0].Outcome != want:
-				return fmt.Errorf("the answer is %s %s, want %s", results[0].Outcome, results[0].Reason, want)
 			default:
+				result = results[0].Result
 				return nil
 			}
 		}
 	})
+	return result
 }
 
 // expect compares a value that was read with the one that the script's commands must have produced.

@@ -16,7 +16,7 @@ func TestScriptsWithoutFaults(t *testing.T) {
 	cluster := clienttest.New(clienttest.Config{Shards: 2})
 	defer cluster.Close()
 	env := &Env{Client: cluster.Client(identity.Operator), Began: time.Now(), Shards: 2}
-	for _, w := range []Workload{wholeShards, eventLife} {
+	for _, w := range []Workload{wholeShards, eventLife, pairs} {
 		job, err := w.Start(t.Context(), env)
 		if err != nil {
 			t.Fatal(err)

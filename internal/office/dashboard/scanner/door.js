@@ -1,5 +1,6 @@
 // Decides scans: by the cluster if it answers, and otherwise by the last list. Keeps offline scans until they are sent.
 import { findCode, importKeys, isSigned, parse } from "./code.js";
+import { verdictOf } from "./verdict.js";
 
 const answerWaitMs = 4000; // longer than the election of a new leader
 const syncMs = 5000, listMs = 60000, figuresMs = 15000;
@@ -131,7 +132,6 @@ export class Door extends EventTarget {
   // The margin covers the error of this device's clock.
   #listKnows(scan) { return !scan.todo && (scan.sentAt ?? scan.at) + 5000 < Date.parse(this.list?.at); }
 
-  // #decide is the rule of ticket.List in Go.
   async #decide(scan, codes) {
     if (!this.list) return { verdict: "error", message: "there is no network and no offline list" };
     const { ticket, out, vouchers } = scan.request;
@@ -140,20 +140,11 @@ export class Door extends EventTarget {
     if (code && code.event !== this.list.event) return { verdict: "wrong_event" };
     const t = this.#ticket(code?.ticket ?? ticket);
     scan.version = code?.version;
-    const verdict = (() => {
-      if (t.seat ? code && code.check !== t.check : !code) return "unknown";
-      if (Boolean(code?.voucher ?? t.voucher) !== vouchers) return vouchers ? "not_voucher" : "voucher";
-      if (code?.version < t.passed_on_version) return "passed_on";
-      if (code?.version < t.version) return "replaced";
-      if (out && (t.door || !t.refusal)) return "goodbye"; // the guest may have entered at another door
-      if (t.refusal) return t.refusal;
-      if (scan.at >= Date.parse(this.list.ends)) return "event_over";
-      return t.door ? "already_in" : "welcome";
-    })();
+    const verdict = verdictOf(t, code, { out, vouchers, over: scan.at >= Date.parse(this.list.ends) });
     const answer = { verdict, ticket: t.ticket, offline: true, unlisted: !t.seat };
     if (verdict !== "unknown" && !(code?.version > (t.version ?? 0))) answer.seat = t.seat;
     if (verdict === "already_in") Object.assign(answer, { other_door: t.door, other_at: new Date(t.since * 1000) });
-    return { ...answer, price_type: t.price_type };
+    return { ...answer, price_type: t.price_type, invoice_open: t.invoice_open };
   }
 
   // #verify returns the first reading with a valid signature. If the browser cannot check that, the code must agree with

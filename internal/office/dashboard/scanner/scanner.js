@@ -32,8 +32,8 @@ function check(shown, out = $("#out").checked, vouchers = $("#vouchers").checked
 }
 
 function doorName() {
-  const letters = [...$("#door").value.trim() || $("#door").defaultValue];
-  while (new TextEncoder().encode(letters.join("")).length > 32) letters.pop();
+  const letters = [...$("#door").value.trim() || $("#door").defaultValue].slice(0, 32);
+  while (new TextEncoder().encode(letters.join("")).length > 96) letters.pop();
   return letters.join("");
 }
 
@@ -44,8 +44,10 @@ function announce({ answer }) {
   } else if (answer.verdict === "welcome" && answer.unlisted) {
     detail = "Newer than the offline list";
   }
-  const tone = toneOf(answer.verdict);
-  show(tone, titleOf(answer.verdict), join(answer.seat, answer.price_type),
+  const unpaid = answer.verdict === "welcome" && answer.invoice_open;
+  if (unpaid) detail = "The guest may enter. Tell the box office.";
+  const tone = unpaid ? "warn" : toneOf(answer.verdict);
+  show(tone, unpaid ? "Welcome, invoice not paid" : titleOf(answer.verdict), join(answer.seat, answer.price_type),
     join(detail || answer.ticket, answer.offline && "offline"));
   signal(tone);
   // A green screen must not still be there for the next guest.

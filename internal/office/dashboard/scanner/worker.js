@@ -2,7 +2,7 @@
 // its own.
 const page = self.registration.scope;
 const folder = new URL(".", location).href;
-const files = ["scanner.css", "scanner.js", "door.js", "code.js", "readers.js", "zxing-3.1.8.js", "zxing-3.1.8.wasm"];
+const files = ["scanner.css", "scanner.js", "door.js", "verdict.js", "code.js", "readers.js", "zxing-3.1.8.js", "zxing-3.1.8.wasm"];
 const addresses = [page, ...files.map((name) => folder + name)];
 const waitMs = 3000; // a venue's network more often hangs than fails
 

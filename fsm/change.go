@@ -1,0 +1,166 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file announces the changes of orders. A command describes each change once, and Machine.record derives from that
+// the order's history, its place in the feed, the webhook and the mails. docs/developers/notifications.md has the table.
+
+// A change is one thing that has happened to an order.
+type change struct {
+	changeKind
+	tickets     ticketSet
+	amountMinor int64
+	seats       []seatChange // only for changeReseated
+}
+
+type seatChange struct {
+	index    int // of the ticket
+	from, to holdfast.SeatIndex
+}
+
+// A changeKind says what a change is called, and who hears of it. The feed and the webhooks hear of every one.
+type changeKind struct {
+	history holdfast.HistoryKind     // 0 if the history has it from elsewhere, as it has the sale
+	ledger  holdfast.LedgerEntryKind // for holdfast.HistoryBooked
+	topic   holdfast.NotificationReason
+	options changeOptions
+}
+
+type changeOptions uint8
+
+const (
+	mailsBuyer   changeOptions = 1 << iota
+	mailsFriends               // those who hold its tickets
+	itemized                   // its messages name its tickets and its amount; others are about the whole order
+
+	mailsAll = mailsBuyer | mailsFriends
+)
+
+var (
+	changeSold             = unlisted(holdfast.NotificationPaid, mailsAll)
+	changeInvoiced         = unlisted(holdfast.NotificationInvoiced, mailsAll)
+	changeCaptured         = listed(holdfast.HistoryCaptured, holdfast.NotificationCaptured, 0)
+	changeCaptureFailed    = booked(holdfast.LedgerCaptureFailed, holdfast.NotificationUnpaid, mailsAll)
+	changePaidAgain        = booked(holdfast.LedgerSale, holdfast.NotificationPaid, mailsAll)
+	changeCancelled        = listed(holdfast.HistoryCancelled, holdfast.NotificationCancelled, mailsAll)
+	changeInvoicePaid      = booked(holdfast.LedgerInvoicePaid, holdfast.NotificationInvoicePaid, 0)
+	changeInvoiceCancelled = booked(holdfast.LedgerInvoiceCancelled, holdfast.NotificationCancelled, mailsAll)
+
+	changeRefundGranted  = booked(holdfast.LedgerRefund, holdfast.NotificationRefundGranted, itemized)
+	changeRefundPaid     = listed(holdfast.HistoryRefundPaid, holdfast.NotificationRefunded, mailsBuyer|itemized)
+	changeRefundUnneeded = unlisted(holdfast.NotificationRefunded, mailsBuyer|itemized) // no money has to move
+	changeRefundFailed   = booked(holdfast.LedgerRefundFailed, holdfast.NotificationRefundFailed, 0)
+	changeRefundRetried  = listed(holdfast.HistoryRefundRetried, holdfast.NotificationRefundRetried, 0)
+	changeProviderRefund = booked(holdfast.LedgerProviderRefund, holdfast.NotificationRefunded, itemized)
+
+	changeDisputed = map[holdfast.DisputeState]changeKind{
+		holdfast.DisputeOpened: booked(holdfast.LedgerDisputeOpened, holdfast.NotificationDisputed, mailsAll),
+		holdfast.DisputeWon:    booked(holdfast.LedgerDisputeWon, holdfast.NotificationDisputeWon, mailsAll),
+		holdfast.DisputeLost:   booked(holdfast.LedgerChargeback, holdfast.NotificationDisputeLost, mailsAll),
+	}
+
+	changeDetails = listed(holdfast.HistoryDetailsChanged, holdfast.NotificationDetailsChanged, 0)
+	changeAddress = listed(holdfast.HistoryAddressChanged, holdfast.NotificationAddressChanged, 0)
+	changeErased  = listed(holdfast.HistoryErased, holdfast.NotificationErased, 0)
+
+	changeReseated = listed(holdfast.HistoryReseated, holdfast.NotificationMoved, mailsAll|itemized)
+	changeMovedOut = listed(holdfast.HistoryMovedOut, holdfast.NotificationDateChanged, itemized)
+	changeMovedIn  = listed(holdfast.HistoryMovedIn, holdfast.NotificationDateChanged, mailsAll)
+
+	changeOffered         = listed(holdfast.HistoryOffered, holdfast.NotificationTransferOffered, itemized)
+	changeOfferWithdrawn  = listed(holdfast.HistoryOfferWithdrawn, holdfast.NotificationOfferWithdrawn, itemized)
+	changePassedOn        = listed(holdfast.HistoryPassedOn, holdfast.NotificationPassedOn, mailsBuyer|itemized)
+	changeRecalled        = listed(holdfast.HistoryRecalled, holdfast.NotificationRecalled, mailsBuyer|itemized)
+	changeReturned        = listed(holdfast.HistoryReturned, holdfast.NotificationReturned, mailsBuyer|itemized)
+	changeReturnWithdrawn = listed(holdfast.HistoryReturnWithdrawn, holdfast.NotificationReturnWithdrawn,
+		mailsBuyer|itemized)
+)
+
+// changeOfEvent is a change of the event, such as a postponement, as it reaches one order.
+func changeOfEvent(topic holdfast.NotificationReason) changeKind { return unlisted(topic, mailsAll) }
+
+func listed(history holdfast.HistoryKind, topic holdfast.NotificationReason, options changeOptions) changeKind {
+	return changeKind{history: history, topic: topic, options: options}
+}
+
+func unlisted(topic holdfast.NotificationReason, options changeOptions) changeKind {
+	return listed(0, topic, options)
+}
+
+func booked(ledger holdfast.LedgerEntryKind, topic holdfast.NotificationReason, options changeOptions) changeKind {
+	return changeKind{history: holdfast.HistoryBooked, ledger: ledger, topic: topic, options: options}
+}
+
+// withoutMail is for a change that no longer concerns the buyer.
+func (k changeKind) withoutMail() changeKind {
+	k.options &^= mailsAll
+	return k
+}
+
+// of returns a change of this kind.
+func (k changeKind) of(tickets ticketSet, amountMinor int64) change {
+	return change{changeKind: k, tickets: tickets, amountMinor: amountMinor}
+}
+
+// record announces a change of an order. It does nothing if order is 0.
+func (m *Machine) record(order uint32, c change) {
+	if order == 0 {
+		return
+	}
+	m.orderChanged(order)
+	for _, seat := range c.seats {
+		m.addHistory(order, historyRecord{Kind: c.history, Tickets: 1 << seat.index, From: seat.from, To: seat.to})
+	}
+	if c.history != 0 && c.history != holdfast.HistoryReseated {
+		m.addHistory(order, historyRecord{Kind: c.history, Detail: uint8(c.ledger), Tickets: c.tickets,
+			AmountMinor: c.amountMinor})
+	}
+
+	o := m.state.orders.At(order)
+	e := m.state.events[m.state.holds.At(o.Hold).Event]
+	message := effectRecord{Order: order, Event: e.index, Reason: c.topic, State: holdfast.EffectPending}
+	friends := ^ticketSet(0)
+	if c.options&itemized != 0 {
+		message.Tickets = c.tickets
+		message.Amount = c.amountMinor
+		friends = c.tickets
+	}
+	if c.options&mailsBuyer != 0 && m.hasAddress(o) {
+		message.Kind = holdfast.EffectReceipt
+		m.addEffect(message)
+	}
+	if m.state.hasWebhooks(e) {
+		message.Kind = holdfast.EffectNotify
+		m.addEffect(message)
+	}
+	if c.options&mailsFriends != 0 {
+		m.mailHolders(order, c.topic, friends)
+	}
+}
+
+// subscribersMax limits state.subscribers: every organization, and the operator.
+const subscribersMax = holdfast.OrganizationsMax + 1
+
+// subscribe notes that an organization, or the operator, has a webhook.
+func (m *Machine) subscribe(c *command.Subscribe) holdfast.Outcome {
+	all := m.state.subscribers
+	if len(all) == subscribersMax { // only invented names get here: serve everyone
+		m.state.subscribers = []string{""}
+	} else if at, found := slices.BinarySearch(all, c.Organization); !found {
+		m.state.subscribers = slices.Insert(slices.Clip(all), at, c.Organization)
+	}
+	return holdfast.OK
+}
+
+func (s *state) hasWebhooks(e *event) bool {
+	if len(s.subscribers) == 0 {
+		return false
+	}
+	_, found := slices.BinarySearch(s.subscribers, e.spec.Organization)
+	return found || s.subscribers[0] == ""
+}

@@ -1,0 +1,58 @@
+package eventspec
+
+import "slices"
+
+// This file tells a corrected name from a removal and an addition. Files and forms have only names, so it goes by the
+// place: a name that is gone, where a new one now stands among the parts of its kind, has been renamed.
+
+// RenamedLike returns the stored spec s with the names that the written spec next gives to its tiers, extras and price
+// types. Tickets, stock and figures follow a part's index, and so stay with it.
+func (s *Spec) RenamedLike(next *Spec) *Spec {
+	out := *s
+	tiers := renames(s.Tiers, next.Tiers, func(t Tier) bool { return !t.Extra && !t.Removed })
+	extras := renames(s.extrasOnSale(), next.extrasOnSale(), func(Section) bool { return true })
+	types := renames(s.Prices.Types, next.Prices.Types, func(t PriceType) bool { return !t.Removed })
+	for old, name := range extras {
+		if indexOf(s.Tiers, name) >= 0 || indexOf(s.Sections, name) >= 0 { // a removed part comes back
+			delete(extras, old)
+		}
+	}
+	rename := func(name *string, to map[string]string) {
+		if next, ok := to[*name]; ok {
+			*name = next
+		}
+	}
+	out.Tiers = edited(s.Tiers, func(t *Tier) {
+		rename(&t.Name, tiers)
+		rename(&t.Name, extras)
+	})
+	out.Prices.Types = edited(s.Prices.Types, func(t *PriceType) { rename(&t.Name, types) })
+	if len(extras) > 0 {
+		out.Sections = edited(s.Sections, func(section *Section) { rename(&section.Name, extras) })
+	}
+	return &out
+}
+
+// extrasOnSale returns the sections of the extras, without those that are removed altogether.
+func (s *Spec) extrasOnSale() (sections []Section) {
+	for _, index := range s.Extras() {
+		isGone := func(r Removal) bool { return r.Section == index && r.Units == s.Sections[index].Capacity }
+		if !slices.ContainsFunc(s.Removed, isGone) {
+			sections = append(sections, s.Sections[index])
+		}
+	}
+	return sections
+}
+
+// renames maps old names to new ones, among the parts of one kind.
+func renames[T named](old, next []T, isOfKind func(T) bool) map[string]string {
+	before, _ := without(old, func(part T) bool { return !isOfKind(part) })
+	after, _ := without(next, func(part T) bool { return !isOfKind(part) })
+	names := map[string]string{}
+	for i := range min(len(before), len(after)) {
+		if indexOf(next, before[i].name()) < 0 && indexOf(old, after[i].name()) < 0 {
+			names[before[i].name()] = after[i].name()
+		}
+	}
+	return names
+}

@@ -1,0 +1,98 @@
+package fsm
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file handles an offline scan that arrives after its ticket has changed. The guest is inside, so the scan counts if
+// the code was valid at the door. Whoever changed the ticket did not know that. docs/reference/rules.md has the rules.
+
+// judgeAtItsTime lets an offline scan of a known ticket pass if its code was valid when it was made, although it is not
+// now. It reports whether it has done so.
+func (m *Machine) judgeAtItsTime(e *event, x *scanRecord) bool {
+	switch x.Verdict {
+	case holdfast.ScanPassedOn, holdfast.ScanReplaced, holdfast.ScanRefunded, holdfast.ScanUnpaid, holdfast.ScanDisputed,
+		holdfast.ScanCancelled, holdfast.ScanOnResale, holdfast.ScanWrongEvent:
+	default:
+		return false
+	}
+	if e.spec.IsOver(x.AtMs) || e.spec.Status == eventspec.StatusCancelled && x.AtMs >= e.life.CancelledMs {
+		return false
+	}
+	order, _ := m.findScannedTicket(e, x.Ticket)
+	version, valid := m.state.ticketAsOf(m.state.orders.At(order), int(x.Ticket.Number)-1, x.AtMs)
+	if !valid || !x.Ticket.ByHand() && x.Ticket.Version != version {
+		return false
+	}
+	x.Verdict = holdfast.ScanWelcome
+	if x.Out {
+		x.Verdict = holdfast.ScanGoodbye
+	}
+	return true
+}
+
+// ticketAsOf replays an order's history, and returns the version that one of its tickets had at a time, and whether it was
+// valid. If the history has lost changes, it was not.
+func (s *state) ticketAsOf(o *orderRecord, index int, atMs int64) (version uint32, valid bool) {
+	details := s.detailsOf(o)
+	var ended, returned, disputed, unpaid bool
+	mails := 0
+	for _, x := range s.historyOf(&details) {
+		if x.isAboutMail() {
+			mails++
+		}
+		if x.AtMs > atMs {
+			continue
+		}
+		is := func(k changeKind) bool {
+			return x.Kind == k.history && (k.history != holdfast.HistoryBooked || x.Detail == uint8(k.ledger))
+		}
+		switch {
+		case is(changeCaptureFailed), is(changePaidAgain):
+			unpaid = is(changeCaptureFailed)
+		case is(changeDisputed[holdfast.DisputeOpened]), is(changeDisputed[holdfast.DisputeLost]):
+			disputed = true
+		case is(changeDisputed[holdfast.DisputeWon]):
+			disputed = false
+		case is(changeInvoiceCancelled):
+			ended = true
+		case !x.Tickets.has(index):
+		case is(changeRefundGranted), is(changeMovedOut):
+			ended = true
+		case is(changeReturned), is(changeReturnWithdrawn):
+			returned = is(changeReturned)
+		case is(changeReseated), is(changePassedOn), is(changeRecalled), is(changeAddress):
+			version++
+		}
+	}
+	// trimHistory drops a change only if no mail but the newest is left.
+	incomplete := details.HistoryCount >= holdfast.HistoryMax && mails <= 1
+	return version, !incomplete && !ended && !returned && !disputed && !unpaid
+}
+
+// settleLateEntry keeps the seat of a ticket that has entered from being sold, if that is still possible. It reports
+// whether staff must look at the ticket, because it was given up after it had entered.
+func (m *Machine) settleLateEntry(e *event, code holdfast.TicketRef) (givenUp bool) {
+	order, slot := m.findScannedTicket(e, code)
+	o := m.state.orders.At(order)
+	t, _ := m.findNamedTicket(e.id, m.state.holds.At(o.Hold).ID.Order(), code.Number)
+	ticket := m.state.ticketView(o, &t.details, t.index, m.state.tickets.At(slot))
+	switch {
+	case t.status == holdfast.TicketReturned && e.units.State(ticket.Seat) == holdfast.Free && !m.state.pausedAfterRestore:
+		m.takeBackReturn(&t)
+		m.changeTerms(e) // the buyer may be over the limit now
+	case ticket.SeatReturned:
+		m.keepSeatOfGuest(e, ticket.Seat)
+		return true
+	}
+	return !code.ByHand() && code.Version < ticket.PassedOnVersion
+}
+
+// keepSeatOfGuest blocks a seat that a guest without a valid ticket sits on, if it is free. A seat that waits for its resale
+// is left alone, because blocking it would refund it.
+func (m *Machine) keepSeatOfGuest(e *event, seat holdfast.SeatIndex) {
+	if e.units.State(seat) == holdfast.Free && m.resales[resaleSeat{e.index, seat}] == 0 {
+		m.transitionUnit(e, seat, holdfast.Free, holdfast.Blocked, 0)
+	}
+}

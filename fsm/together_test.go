@@ -1,0 +1,146 @@
+package fsm
+
+import (
+	"fmt"
+	"math"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// These tests are about places where two features meet. docs/reference/pairs.md has those of one ticket.
+
+func TestAnOfflineScanIsJudgedAtItsTime(t *testing.T) {
+	s := newCheckout(t)
+	s.compareWithRestored()
+	order := s.paidOrder("pi", 10)
+	old := s.codeOf(order, 1)
+	before := s.m.WallMs()
+	s.wait(1000)
+	s.must(holdfast.OK, moveSeat(order, 10, 0))
+	s.wait(1000)
+	s.scan(holdfast.ScanReplaced, command.Scan{Ticket: old, Door: "Yard", OfflineMs: s.m.WallMs() - 1})
+	s.scan(holdfast.ScanWelcome, command.Scan{Ticket: old, Door: "Yard", OfflineMs: before})
+	s.scan(holdfast.ScanAlreadyIn, command.Scan{Ticket: s.codeOf(order, 1), Door: "North"})
+}
+
+func TestADelayKeepsTheGuestsInside(t *testing.T) {
+	s := newCheckout(t, dated)
+	scan := command.Scan{Ticket: s.codeOf(s.paidOrder("pi", 10), 1), Door: "North"}
+	s.scan(holdfast.ScanWelcome, scan)
+	s.must(holdfast.OK, postponeTo(s.m.WallMs()+delayMsMax/2, 0))
+	s.scan(holdfast.ScanAlreadyIn, scan)
+	s.must(holdfast.OK, postponeTo(9*day, 0))
+	s.scan(holdfast.ScanWelcome, scan)
+	s.scan(holdfast.ScanAlreadyIn, scan)
+}
+
+func TestARefusalBeyondATicketsLimitHasItsVerdict(t *testing.T) {
+	s := newCheckout(t)
+	scan := command.Scan{Ticket: s.codeOf(s.paidOrder("pi", 10), 1), Door: "North"}
+	s.scan(holdfast.ScanWelcome, scan)
+	for range holdfast.ScansPerTicketMax/2 - 1 {
+		s.scan(holdfast.ScanAlreadyIn, scan)
+	}
+	scan.Scan = holdfast.ScanID{1}
+	equal(t, "verdict", s.must(holdfast.ScansFull, &scan).Scan.Verdict, holdfast.ScanAlreadyIn)
+}
+
+func TestAKeptSeatStaysBlockedWhenTheRestIsRefunded(t *testing.T) {
+	s := newCheckout(t)
+	order := s.paidOrder("pi", 10, 11)
+	s.must(holdfast.OK, ofSeats(order, 10))
+	s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundBuyer, ReturnSeats: true})
+	equal(t, "seats", fmt.Sprint(s.states(10, 11)), "[blocked free]")
+}
+
+func TestAResaleRefundsNoMoreThanItEarns(t *testing.T) {
+	for _, price := range []int64{500, 9000} {
+		s := newCheckout(t, func(spec *eventspec.Spec) { spec.Resale.Enabled = true })
+		first := s.paidOrder("pi_1", 0)
+		s.must(holdfast.OK, &command.ReturnTicket{Order: first, Ticket: 1})
+		e, _ := s.m.Event(theEvent)
+		spec := e.Spec.Clone()
+		spec.Tiers[0].PriceMinor = price
+		s.must(holdfast.OK, &command.PutEvent{ExpectedVersion: e.Version, Spec: spec, Confirm: true})
+		s.paidOrder("pi_2", 0)
+		o := s.orderOf(first)
+		equal(t, "the refund", o.Ledger.Owed+o.Ledger.Refunded, min(price, o.Amount.AmountMinor))
+	}
+}
+
+func TestTheTillCountsAPayoutInItsOwnWay(t *testing.T) {
+	s := newCheckout(t)
+	order := s.paidOrder("pi", 0)
+	s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundBuyer, Way: holdfast.InCash})
+	equal(t, "takings", s.takings(0, math.MaxInt64), "[{ cash eur 0 0 0 0 5000}]")
+}
+
+func TestStaffCanLeaveOutTheFees(t *testing.T) {
+	s := newTaxedSale(t)
+	sale := command.Sell{Hold: s.hold(1, 0).Hold, SaleKind: holdfast.SoldForCash, Amount: eur(6000)}
+	s.must(holdfast.AmountMismatch, new(sale))
+	sale.WithoutFees = true
+	s.must(holdfast.OK, &sale)
+	s.mustHaveLedger(sale.Hold.Order(), "sale 6000, #1 6000/1000")
+}
+
+func TestAClassSitsInRowsBehindEachOther(t *testing.T) {
+	s := newSale(t, func(spec *eventspec.Spec) {
+		spec.Allocations = nil
+		spec.Sections = []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0)}}
+		for row := range 6 {
+			spec.Sections[0].Rows = append(spec.Sections[0].Rows, eventspec.Row{Label: fmt.Sprint(row), First: 1, Seats: 10})
+		}
+	})
+	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{15}}) // with this row, the class would need four
+	class := func(count uint8) *command.StaffHold {
+		return &command.StaffHold{Selections: []command.SeatSelection{{Kind: command.SelectBest,
+			Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: count, Adjacent: true}}}
+	}
+	rows := map[holdfast.SeatIndex]int{}
+	for _, seat := range s.must(holdfast.OK, class(28)).Seats {
+		rows[seat/10]++
+	}
+	equal(t, "seats by row", fmt.Sprint(rows), "map[2:10 3:9 4:9]")
+	s.must(holdfast.NotEnough, class(20))
+}
+
+func TestATierAndAnExtraCanBeRenamedAfterASale(t *testing.T) {
+	s := newCheckout(t, func(spec *eventspec.Spec) { spec.AddExtra("Praking", 500, 2, 2) })
+	s.paidOrder("pi", 0)
+	before, _ := s.m.Event(theEvent)
+	spec := before.Spec.Clone()
+	spec.Tiers[0].Name = "Corrected"
+	spec.Tiers[len(spec.Tiers)-1].Name = "Parking"
+	spec.Sections[len(spec.Sections)-1].Name = "Parking"
+	s.must(holdfast.ConfirmationRequired, &command.PutEvent{ExpectedVersion: before.Version, Spec: spec})
+	s.must(holdfast.OK, &command.PutEvent{ExpectedVersion: before.Version, Spec: spec, Confirm: true})
+	after, _ := s.m.Event(theEvent)
+	equal(t, "nothing is added or removed", eventspec.Equal(after.Spec, spec), true)
+	equal(t, "the seats", after.Total, before.Total)
+}
+
+// Of three tickets for 4,990 krónur with 24 % included, one has a share of 965, where its net of 4,025 would need 966.
+func TestEachCreditNoteHasTheTaxOfItsOwnSum(t *testing.T) {
+	s := newCheckout(t, func(spec *eventspec.Spec) {
+		spec.Currency = "isk"
+		spec.Tiers[0].PriceMinor = 4990
+		spec.PaymentRules.TaxBps = 2400
+		spec.PaymentRules.TaxIncluded = true
+	})
+	s.compareWithRestored()
+	sale := &command.Sell{Hold: s.hold(1, 0, 1, 2).Hold, SaleKind: holdfast.SoldForCash,
+		Amount: holdfast.Money{AmountMinor: 3 * 4990, Currency: "isk"}}
+	s.must(holdfast.OK, sale)
+	for seat := range holdfast.SeatIndex(3) {
+		s.must(holdfast.OK, ofSeats(sale.Hold.Order(), seat))
+	}
+	receipts, _ := s.m.OrderReceipts(theEvent, sale.Hold.Order())
+	for _, note := range receipts[1:] {
+		equal(t, note.Number, note.Taxes().Sum().TaxMinor, -966)
+		equal(t, "lines", len(note.Lines), 1)
+	}
+}
