@@ -51,7 +51,8 @@ func (m *Machine) staffHold(c *command.StaffHold) holdfast.Outcome {
 	p := m.beginPlan(e, id.StaffBuyer(), slot, 0, c.Allocation)
 	request := m.staffRequest(e, c, p.before)
 	outcome := m.pickInShare(e, &request)
-	if outcome == holdfast.NotEnough && e.units.SpreadOverRows(&request) {
+	noRowHasRoom := outcome == holdfast.NotEnough || outcome == holdfast.SoldOut
+	if noRowHasRoom && e.units.SpreadOverRows(&request) {
 		outcome = m.pickInShare(e, &request)
 	}
 	if outcome != holdfast.OK {

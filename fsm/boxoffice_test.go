@@ -103,8 +103,8 @@ func TestEachCashierHasATotal(t *testing.T) {
 	s.authored([]string{"cem"}, ofSeats(card))
 	to := shardWithNeighbour(t, 4)
 	equal(t, "move to another shard", move(s, to), holdfast.OK)
-	equal(t, "after the move", to.takings(0, math.MaxInt64), "[{ann card eur 1 1 5100 0} {ann cash eur 1 2 8200 0} "+
-		"{bob cash eur 0 0 0 0 3000} {bob complimentary eur 1 2 0 0} {cem card eur 0 0 0 5100}]")
+	equal(t, "after the move", to.takings(0, math.MaxInt64), "[{ann card eur 1 1 5100 0 0} {ann cash eur 1 2 8200 0 0} "+
+		"{bob cash eur 0 0 0 0 3000} {bob complimentary eur 1 2 0 0 0} {cem card eur 0 0 0 0 5100}]")
 }
 
 func TestOpenInvoices(t *testing.T) {

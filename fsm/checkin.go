@@ -311,7 +311,8 @@ func (m *Machine) addScanToResult(event holdfast.EventID, id holdfast.ScanID, ou
 	}
 	if slot := m.findScan(e, id); slot != 0 {
 		v, _ := m.state.scanView(e, slot)
-		if order, _ := m.findScannedTicket(e, v.Ticket); v.Known {
+		if v.Known {
+			order, _ := m.findScannedTicket(e, v.Ticket)
 			v.InvoiceOpen = m.state.detailsOf(m.state.orders.At(order)).InvoiceOpen
 		}
 		m.output.result.Scan = &v

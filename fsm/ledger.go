@@ -218,8 +218,8 @@ func (s *state) sumsOf(o *orderRecord, q *eventspec.Quote, entry *entryRecord) t
 
 // roundTax makes the tax of a credit note differ from its net times its rate by less than a whole unit of the
 // currency, as BR-S-09 of EN 16931 demands. A ticket's share of its order's tax can miss that in yen, but not in euros.
-// Where it can, it takes back what earlier credit
-// notes have rounded, so that an order which is refunded bit by bit usually ends with no tax.
+// Where it can, it takes back what earlier credit notes have rounded, so that an order which is refunded bit by bit
+// usually ends with no tax.
 func (s *state) roundTax(o *orderRecord, details *orderDetails, entry *entryRecord) {
 	currency, _ := s.events[s.holds.At(o.Hold).Event].spec.Currency.Rule()
 	if entry.Kind == holdfast.LedgerSale || currency.Decimals > 0 {

@@ -409,19 +409,19 @@ func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 	if e == nil {
 		return p
 	}
-	movedIn := map[holdfast.OrderID][]bool{} // by the order that has paid: whether each of its orders here has tickets
+	movedIn := map[holdfast.OrderID][]bool{}     // by the order that has paid: whether each of its orders here has tickets
+	refunded := map[holdfast.OrderID]ticketSet{} // its tickets that were refunded here
 	for slot, o := range s.ordersOf(e) {
 		p.Orders++
 		if e.orderSweeps.await(slot) {
 			p.Unprocessed++
 		}
 		hasTickets := s.ownTickets(o) != 0
-		p.RefundedMinor += s.detailsOf(o).ManuallyRefunded
-		if o.Payment != 0 {
-			p.RefundedMinor += s.payments.At(o.Payment).Refunded
-		}
+		p.RefundedMinor += s.paidBack(o)
 		if o.Kind == holdfast.SoldByMove {
-			payer := s.linkToPayer(o).Other
+			details := s.detailsOf(o)
+			payer, paid := s.paidIn(o, details.Refunded&^details.Moved)
+			refunded[payer] |= paid
 			movedIn[payer] = append(movedIn[payer], hasTickets)
 		} else {
 			s.addProgress(&p, o, hasTickets)
@@ -430,9 +430,11 @@ func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 	if len(movedIn) > 0 {
 		for s, date := range sv.dates(s.payingDates(e)) {
 			for _, o := range s.ordersOf(date) {
-				for _, hasTickets := range movedIn[s.holds.At(o.Hold).ID.Order()] {
+				payer := s.holds.At(o.Hold).ID.Order()
+				for _, hasTickets := range movedIn[payer] {
 					s.addProgress(&p, o, hasTickets)
 				}
+				p.RefundedMinor += s.paidBackFor(o, refunded[payer])
 			}
 		}
 	}
@@ -446,6 +448,35 @@ func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 		}
 	}
 	return p
+}
+
+// paidBack returns what the buyer of an order has got back, in any way.
+func (s *state) paidBack(o *orderRecord) int64 {
+	minor := s.detailsOf(o).ManuallyRefunded
+	if o.Payment != 0 {
+		minor += s.payments.At(o.Payment).Refunded
+	}
+	return minor
+}
+
+// paidBackFor returns the part of paidBack that is for some tickets. Refunds count as paid in the order of the ledger.
+func (s *state) paidBackFor(o *orderRecord, tickets ticketSet) (minor int64) {
+	if tickets == 0 {
+		return 0
+	}
+	details := s.detailsOf(o)
+	left := s.paidBack(o)
+	for _, entry := range s.ledgerOfOrder(o, &details) {
+		if entry.Kind != holdfast.LedgerRefund && entry.Kind != holdfast.LedgerProviderRefund {
+			continue
+		}
+		paid := min(entry.AmountMinor, left)
+		left -= paid
+		if entry.Tickets&tickets != 0 {
+			minor += paid
+		}
+	}
+	return minor
 }
 
 // addProgress counts one order by the state of the money of o, which has paid for it.

@@ -37,6 +37,9 @@ func (m *Machine) correctPerson(c *command.CorrectPerson) holdfast.Outcome {
 
 	m.setPerson(c.Order.Hold(), c.Ciphertext)
 	m.personChanged(c.Order.Hold(), changeDetails)
+	if c.Mail { // an order without an address gets none
+		m.mailOrder(&command.MailOrder{Header: c.Header, Order: c.Order, MailHash: c.MailHash})
+	}
 	return holdfast.OK
 }
 

@@ -146,6 +146,11 @@ func (s *state) receiptView(o *orderRecord, q *eventspec.Quote, ledger []*entryR
 		TimeZone: l.TimeZone, Test: l.Test, SellerName: l.Seller.Name, SellerAddress: l.Seller.Address,
 		SellerTaxID: l.Seller.TaxID, Title: l.Title, Starts: holdfast.WallTime(l.StartsMs), Order: h.ID.Order(),
 		Code: o.Code, SaleKind: o.Kind, Currency: e.spec.Currency}
+	if !r.IsCreditNote() && s.detailsOf(o).Invoiced {
+		days := cmp.Or(l.Seller.InvoiceDays, eventspec.InvoiceDaysDefault)
+		r.Due = holdfast.WallTime(entry.AtMs + int64(days)*24*3_600_000)
+		r.PayTo = l.Seller.PayTo
+	}
 	if r.IsCreditNote() {
 		for _, earlier := range ledger {
 			if earlier.Kind == holdfast.LedgerSale {

@@ -69,8 +69,12 @@ func (m *Machine) checkReturn(c *command.ReturnTicket) (namedTicket, holdfast.Ou
 func (m *Machine) canBeSoldAgain(t *namedTicket) bool {
 	units := &t.e.units
 	seat := m.state.tickets.At(t.slot).Seat
+	allocation := units.SpecAllocation(seat)
+	if units.IsExtra(seat) { // it is sold with any ticket
+		allocation = holdfast.Public
+	}
 	// An earlier return of the seat is still open if its guest had entered: see refundResales.
-	if m.resales[resaleSeat{t.e.index, seat}] != 0 || !t.e.spec.SellsToEveryone(units.SpecAllocation(seat), m.state.wallMs) {
+	if m.resales[resaleSeat{t.e.index, seat}] != 0 || !t.e.spec.SellsToEveryone(allocation, m.state.wallMs) {
 		return false
 	}
 	if units.Access(seat) != eventspec.CompanionSeat || t.e.spec.Accessible.Allocation == holdfast.Public {

@@ -186,6 +186,7 @@ func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.
 	if c.SaleKind.ByStaff() {
 		details.Cashier = e.cashierNumber(m.author)
 		details.InvoiceOpen = c.InvoiceOpen && details.Quote.TotalMinor > 0
+		details.Invoiced = details.InvoiceOpen
 	}
 	switch {
 	case payment != 0:

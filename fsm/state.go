@@ -211,6 +211,7 @@ type orderDetails struct {
 
 	// The last fields are used only by orders without a payment record, such as invoiced ones.
 	Cashier          uint16              // who sold the order: see event.cashierNumber
+	Invoiced         bool                // it was sold with an open invoice
 	InvoiceOpen      bool                // the buyer has yet to pay RemainingMinor and Kept
 	InvoiceWay       holdfast.PaymentWay // how an invoice that was open was paid; 0 until then
 	InvoiceCashier   uint16              // who recorded that

@@ -144,3 +144,18 @@ func TestEachCreditNoteHasTheTaxOfItsOwnSum(t *testing.T) {
 		equal(t, "lines", len(note.Lines), 1)
 	}
 }
+
+func TestAnExtraCanBeReturned(t *testing.T) {
+	s := newCheckout(t, func(spec *eventspec.Spec) {
+		spec.Resale.Enabled = true
+		spec.AddExtra("Parking", 500, 2, 2)
+	})
+	r := s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(1), Selections: append(seatsWanted(0),
+		command.SeatSelection{Kind: command.SelectExtra, Section: 3, Count: 1})})
+	quote, _ := s.m.Quote(theEvent, r.Hold, holdfast.PromoCode{})
+	r.Amount = quote.Total
+	s.must(holdfast.OK, begin(r, 1))
+	order := s.must(holdfast.OK, paidBy(r, 1, "pi")).Hold.Order()
+	s.finishEffects()
+	s.must(holdfast.OK, &command.ReturnTicket{Order: order, Ticket: 2})
+}

@@ -46,6 +46,7 @@ func init() {
 		reflect.TypeFor[holdfast.EffectState](): oneOf(holdfast.EffectPending, holdfast.EffectDeadLettered),
 		reflect.TypeFor[holdfast.EffectResult](): oneOf(holdfast.EffectDone, holdfast.EffectFailed,
 			holdfast.EffectRetry),
+		reflect.TypeFor[holdfast.PaymentWay]():   oneOf(holdfast.InCash, holdfast.ByTransfer),
 		reflect.TypeFor[holdfast.RefundReason](): oneOf(holdfast.RefundBuyer, holdfast.RefundOrganizer),
 		reflect.TypeFor[holdfast.DisputeState](): oneOf(holdfast.DisputeOpened, holdfast.DisputeWon,
 			holdfast.DisputeLost),

@@ -144,6 +144,7 @@ func testHolds(t *testing.T, w *wire) {
 			q.Payment = ""
 		}
 		q.InvoiceOpen = q.InvoiceOpen && q.SaleKind == holdfast.SoldByInvoice
+		q.WithoutFees = q.WithoutFees && q.SaleKind.ByStaff()
 		return q
 	}
 	claims(t, w, func(c *client.Client, ctx context.Context, q client.SellRequest) (holdfast.Order, error) {
@@ -168,6 +169,7 @@ func testHolds(t *testing.T, w *wire) {
 			Amount:          q.Amount,
 			Payment:         q.Payment,
 			InvoiceOpen:     q.InvoiceOpen,
+			WithoutFees:     q.WithoutFees,
 			Mode:            q.Mode,
 			Account:         q.Account,
 			CaptureBeforeMs: captureBefore,

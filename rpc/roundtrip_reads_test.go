@@ -39,9 +39,14 @@ func testReads(t *testing.T, w *wire) {
 			answer := reflect.New(read.Answer)
 			f.fill(request.Elem())
 			f.fill(answer.Elem())
+			if q, ok := request.Interface().(command.Command); ok {
+				*q.Head() = command.Header{} // a read has its event in the envelope, and needs no id
+			}
+			if q, ok := request.Interface().(*command.ReturnTicket); ok {
+				q.Ticket = holdfast.UnitsPerHoldMax
+			}
 			if q, ok := request.Interface().(*command.Refund); ok {
-				q.Header = command.Header{} // a read has its event in the envelope, and needs no id
-				if q.NoTickets {            // it excludes these
+				if q.NoTickets { // it excludes these
 					q.Seats = nil
 					q.ReturnSeats = false
 				}

@@ -65,7 +65,13 @@ func linksOf(file, spec any) []link {
 		return []link{{&f.Name, &s.Name}, {&f.Mail, &s.Mail}}
 	case *Seller:
 		s := spec.(*eventspec.Seller)
-		return []link{{&f.Name, &s.Name}, {&f.Address, &s.Address}, {&f.TaxID, &s.TaxID}}
+		return []link{
+			{&f.Name, &s.Name},
+			{&f.Address, &s.Address},
+			{&f.TaxID, &s.TaxID},
+			{&f.PayTo, &s.PayTo},
+			{&f.InvoiceDays, &s.InvoiceDays},
+		}
 	case *HoldRules:
 		s := spec.(*eventspec.HoldRules)
 		return []link{

@@ -78,8 +78,9 @@ type SellRequest struct {
 	// TotalMinor, if given, is what the tickets must cost with fees and tax. Otherwise nothing is sold.
 	TotalMinor *int64 `json:"total_minor,omitempty" help:"sell only if the tickets cost this, such as 98.00"`
 
-	Name string `json:"name,omitempty" cli:"-"`
-	Mail string `json:"mail,omitempty" cli:"-"` // gets the tickets
+	Name    string   `json:"name,omitempty" cli:"-"`
+	Mail    string   `json:"mail,omitempty" cli:"-"`    // gets the tickets
+	Billing *Billing `json:"billing,omitempty" cli:"-"` // the addressee of the invoice
 	// Answers has the answers to the event's questions, by name: one, or one for each ticket.
 	Answers       map[string][]string `json:"answers,omitempty" cli:"-"`
 	SkipQuestions bool                `json:"skip_questions,omitempty" help:"sell without answers, even required ones"`

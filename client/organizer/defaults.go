@@ -13,6 +13,7 @@ type Defaults struct {
 	SellerName    string `json:"seller_name"`
 	SellerAddress string `json:"seller_address"`
 	SellerTaxID   string `json:"seller_tax_id"`
+	SellerPayTo   string `json:"seller_pay_to"`
 
 	TaxPercent       string `json:"tax_percent"` // on tickets; 0 is a rate
 	TaxPercentFees   string `json:"tax_percent_fees"`
@@ -45,6 +46,7 @@ type DefaultsUpdate struct {
 	SellerName    *string `json:"seller_name,omitempty" help:"the legal name on receipts"`
 	SellerAddress *string `json:"seller_address,omitempty" help:"the seller's postal address, in one line"`
 	SellerTaxID   *string `json:"seller_tax_id,omitempty" help:"the seller's VAT number or tax number"`
+	SellerPayTo   *string `json:"seller_pay_to,omitempty" help:"where invoices are paid, such as an IBAN"`
 
 	TaxPercent       *string `json:"tax_percent,omitempty" help:"the tax rate of tickets, such as 19, or 0 for no tax"`
 	TaxPercentFees   *string `json:"tax_percent_fees,omitempty" help:"the tax rate of fees, if it is another"`

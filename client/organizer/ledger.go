@@ -92,6 +92,8 @@ type Receipt struct {
 	SellerName    string `json:"seller_name"`
 	SellerAddress string `json:"seller_address"`
 	SellerTaxID   string `json:"seller_tax_id"`
+	DueOn         string `json:"due_on,omitempty"` // the last day on which to pay an invoice, such as 2027-03-12
+	PayTo         string `json:"pay_to,omitempty"`
 
 	Title    string        `json:"title"` // of the event
 	By       string        `json:"by"`    // the way of payment: payment (online), cash, card or invoice

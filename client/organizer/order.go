@@ -45,6 +45,7 @@ type Order struct {
 	Mail    string   `json:"mail,omitempty"`
 	Contact string   `json:"contact,omitempty"`
 	Answers []Answer `json:"answers,omitempty"`
+	Billing *Billing `json:"billing,omitempty"` // if an invoice was asked for
 
 	Kind            string           `json:"kind"`
 	Cashier         string           `json:"cashier,omitempty"`           // who sold it at the box office
@@ -63,6 +64,8 @@ type Order struct {
 	// If the tickets came from another date: the order that has paid for them, and from which their refunds come.
 	PaidBy  *DateMove  `json:"paid_by,omitempty"`
 	MovedTo []DateMove `json:"moved_to,omitempty"` // the orders that replace tickets of this one, oldest first
+	// Only in the answer to a sale of more tickets than an order can have: the codes of the other orders.
+	SoldWith []string `json:"sold_with,omitempty"`
 
 	Tickets []OrderTicket `json:"tickets"`
 	Ledger  []LedgerEntry `json:"ledger"`
@@ -77,7 +80,15 @@ type LineItem struct {
 	AmountMinor int64  `json:"amount_minor"`
 }
 
-// Answer is the buyer's answer to a question of the checkout, which may have been removed since.
+// Billing is the addressee of an invoice. Each text is one line of at most 200 characters.
+type Billing struct {
+	Name    string `json:"name"` // of a company or a person
+	Address string `json:"address"`
+	TaxID   string `json:"tax_id,omitempty"` // such as a VAT number
+}
+
+// Answer is the answer of a ticket's holder, or of the buyer, to a question of the checkout, which may have been removed
+// since.
 type Answer struct {
 	Question string `json:"question"`
 	Seat     string `json:"seat,omitempty"` // if it was asked for each ticket

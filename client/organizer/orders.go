@@ -171,7 +171,7 @@ type RefundPreview struct {
 
 // RefundPart is a part of a refund's amount.
 type RefundPart struct {
-	Kind        string `json:"kind"`           // ticket, order_fee, kept_fees or credit
+	Kind        string `json:"kind"`           // ticket, order_fee, kept_fees, credit or rounding
 	Seat        string `json:"seat,omitempty"` // of a ticket
 	AmountMinor int64  `json:"amount_minor"`   // negative for what the buyer does not get
 }

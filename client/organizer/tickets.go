@@ -12,11 +12,17 @@ Staff need only "holdfast login". An operator needs the secret of the frontends,
 })
 
 // PrintTickets returns the tickets of GetTickets as a PDF. Without any it fails with the code no_valid_ticket.
-var PrintTickets = define[PrintRequest, File](Row{Name: "printOrderTickets",
+var PrintTickets = define[TicketsPrintRequest, File](Row{Name: "printOrderTickets",
 	Route: "GET /events/{event}/orders/{order}/tickets.pdf", Roles: OrderEditors, Command: "order tickets",
 	Summary: "Download an order's valid tickets as a PDF, one to a page, which its history records"})
 
-// PrintRequest names the order whose tickets are printed.
+// TicketsPrintRequest says how an order's tickets are printed.
+type TicketsPrintRequest struct {
+	PrintRequest
+	Paper string `json:"-" query:"paper"` // a4, which is the default, or stock: 5.5 by 2 inches in pure black
+}
+
+// PrintRequest names the order whose tickets or receipts are printed.
 type PrintRequest struct {
 	OrderRef
 	Language string `json:"-" query:"language"` // such as de; by default the buyer's, or else the shop's

@@ -156,10 +156,10 @@ func TestFrontendFinishesPaymentWorkAfterProviderOutage(t *testing.T) {
 	}
 	up.Store(true)
 	f.until("no payment work is pending", func() bool { return owed() == 0 })
-	for _, kind := range []string{"capture", "receipt", "notify"} {
-		f.until("one "+kind+" is counted", func() bool {
+	for kind, count := range map[string]string{"capture": "1", "receipt": "1", "notify": "2"} { // sold, and captured
+		f.until("each "+kind+" is counted", func() bool {
 			_, counters := monitoring.read("/metrics")
-			return strings.Contains(counters, `holdfast_settlement_effects_total{end="acknowledged",kind="`+kind+`"} 1`)
+			return strings.Contains(counters, `holdfast_settlement_effects_total{end="acknowledged",kind="`+kind+`"} `+count)
 		})
 	}
 	if got := f.stop(); got != exitOK {

@@ -77,11 +77,18 @@ type Seller struct {
 	Name    string `cbor:"1,keyasint,omitzero"`
 	Address string `cbor:"2,keyasint,omitzero"` // one line
 	TaxID   string `cbor:"3,keyasint,omitzero"` // such as a VAT number
+	// PayTo says in one line where invoices are paid. InvoiceDays is how long after its sale an invoice is due; 0 means
+	// InvoiceDaysDefault.
+	PayTo       string `cbor:"4,keyasint,omitzero"`
+	InvoiceDays uint8  `cbor:"5,keyasint,omitzero"`
 }
+
+// InvoiceDaysDefault is the default of Seller.InvoiceDays.
+const InvoiceDaysDefault = 14
 
 func (s *Seller) validate() error {
 	return cmp.Or(validDetail("seller.name", s.Name), validDetail("seller.address", s.Address),
-		validDetail("seller.tax_id", s.TaxID))
+		validDetail("seller.tax_id", s.TaxID), validDetail("seller.pay_to", s.PayTo))
 }
 
 // FittingTax returns the tax in a sum of either sign. That is preferred, if it differs from the net times the rate by less

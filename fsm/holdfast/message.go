@@ -1,11 +1,17 @@
 package holdfast
 
-import "time"
+import (
+	"time"
+	"unicode/utf8"
+)
 
 // Limits of what an organizer writes to the holders of an event's tickets.
 const (
-	MessageSubjectBytesMax = 150
-	MessageTextBytesMax    = 4000
+	MessageSubjectMax = 150  // characters
+	MessageTextMax    = 4000 // characters
+
+	MessageSubjectBytesMax = utf8.UTFMax * MessageSubjectMax
+	MessageTextBytesMax    = utf8.UTFMax * MessageTextMax
 	MessagesPerDayMax      = 3 // for one event, in any 24 hours
 	MessagesPerEventMax    = 20
 )

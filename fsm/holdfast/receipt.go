@@ -20,6 +20,9 @@ type Receipt struct {
 	SellerName    string `cbor:",omitzero"`
 	SellerAddress string `cbor:",omitzero"`
 	SellerTaxID   string `cbor:",omitzero"`
+	// Due is set if the document asks for money, and stays when that is paid. PayTo says where, and may be empty.
+	Due   time.Time `cbor:",omitzero"`
+	PayTo string    `cbor:",omitzero"`
 
 	Title    string    // of the event
 	Starts   time.Time `cbor:",omitzero"` // of the event; zero if it had no date

@@ -14,8 +14,6 @@ const (
 	ReturnsPerTicketMax = 5
 	// TransferOfferLife is how long an offer can be accepted, by the wall clock.
 	TransferOfferLife = 7 * 24 * time.Hour
-	// HolderBytesMax is the maximum size of the encrypted name and address of someone who is offered a ticket.
-	HolderBytesMax = 1 << 10
 )
 
 // TransferID identifies an offer of a ticket to a friend and, once that is accepted, the friend as the ticket's holder.

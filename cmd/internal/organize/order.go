@@ -57,6 +57,12 @@ func drawOrder(w io.Writer, o organizer.Order) {
 			console.Row(w, row[0], row[1])
 		}
 	}
+	if b := o.Billing; b != nil {
+		console.Row(w, "invoice to", strings.TrimSuffix(b.Name+", "+b.Address+", "+b.TaxID, ", "))
+	}
+	if o.SoldWith != nil {
+		console.Row(w, "sold with", strings.Join(o.SoldWith, ", "))
+	}
 	for _, a := range o.Answers {
 		console.Row(w, "answer "+a.Question, strings.TrimSuffix(a.Answer+", "+a.Seat, ", "))
 	}

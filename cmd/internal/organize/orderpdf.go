@@ -19,7 +19,7 @@ func init() {
 
 func orderTickets(a *cli.App) *command {
 	c, in := fromRow(a, organizer.GetTickets)
-	pdf := addPDFFlags(c, "tickets")
+	pdf := addTicketFlags(c)
 	c.run = func() error {
 		tickets, err := call(c, organizer.GetTickets, *in)
 		if err != nil {
@@ -46,7 +46,7 @@ func orderReceipts(a *cli.App) *command {
 }
 
 // pdfFlags say whether and how an order's tickets or receipts are written as a PDF.
-type pdfFlags struct{ path, language string }
+type pdfFlags struct{ path, language, paper string }
 
 func addPDFFlags(c *command, what string) *pdfFlags {
 	f := &pdfFlags{}
@@ -55,8 +55,15 @@ func addPDFFlags(c *command, what string) *pdfFlags {
 	return f
 }
 
+func addTicketFlags(c *command) *pdfFlags {
+	f := addPDFFlags(c, "tickets")
+	c.Flags().StringVar(&f.paper, "paper", "", "a4, which is the default, or stock: 5.5 by 2 inches in pure black")
+	return f
+}
+
 func (f *pdfFlags) saveTickets(c *command, order organizer.OrderRef) error {
-	return savePDF(c, f.path, organizer.PrintTickets, organizer.PrintRequest{OrderRef: order, Language: f.language})
+	request := organizer.PrintRequest{OrderRef: order, Language: f.language}
+	return savePDF(c, f.path, organizer.PrintTickets, organizer.TicketsPrintRequest{PrintRequest: request, Paper: f.paper})
 }
 
 // savePDF downloads a file to path, unless that is empty.

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/input/yamlfile"
 )
 
@@ -26,7 +27,8 @@ func init() { screen(drawTakings) }
 const customerHelp = `With --mail the first line of standard input is the customer's address, which gets the tickets, and the second the name.
 With --name the only line is the name. --answers names a YAML file with the answers to the event's questions, such as
 {terms: yes, guest: [Ann, Bob]}; a question per ticket has a list. If a required answer is missing, the command lists
-the questions and sells nothing.`
+the questions and sells nothing. --billing names a YAML file with the addressee of the invoice, such as
+{name: Hill School, address: "1 Hill Road, Portside", tax_id: GB123456789}.`
 
 func orderSell(a *cli.App) *command {
 	c, in := saleCommand(a)
@@ -67,8 +69,15 @@ func saleCommand(a *cli.App) (*command, *organizer.SellRequest) {
 	mail := c.Flags().Bool("mail", false, "send the tickets to the address on standard input")
 	name := c.Flags().Bool("name", false, "read only the customer's name from standard input")
 	answers := c.Flags().String("answers", "", "file with the answers to the event's questions")
-	pdf := addPDFFlags(c, "tickets")
+	billing := c.Flags().String("billing", "", "file with the addressee of the invoice")
+	pdf := addTicketFlags(c)
 	c.run = func() (err error) {
+		if _, err := ticket.ParsePaper(pdf.paper); err != nil { // before anything is sold
+			return err
+		}
+		if in.Billing, err = readBilling(c, *billing); err != nil {
+			return err
+		}
 		if *answers != "" {
 			in.Answers, err = readAnswers(c, *answers)
 		}
@@ -106,6 +115,22 @@ func readCustomer(c *command, sale *organizer.SellRequest, withMail bool) error 
 		return c.usage("--mail: standard input has no address")
 	}
 	return nil
+}
+
+// readBilling returns nil if path is empty.
+func readBilling(c *command, path string) (*organizer.Billing, error) {
+	if path == "" {
+		return nil, nil
+	}
+	var file struct {
+		Name    string `yaml:"name"`
+		Address string `yaml:"address"`
+		TaxID   string `yaml:"tax_id"`
+	}
+	if err := yamlfile.Read(path, 64<<10, &file); err != nil {
+		return nil, c.usage("--billing: %v", err)
+	}
+	return new(organizer.Billing(file)), nil
 }
 
 func readAnswers(c *command, path string) (map[string][]string, error) {

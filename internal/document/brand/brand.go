@@ -6,7 +6,9 @@ import (
 	"cmp"
 	"fmt"
 	"net/url"
+	"unicode/utf8"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
@@ -29,8 +31,8 @@ func (t Theme) Check() error {
 	invalid := func(field, why string) error {
 		return &holdfast.Error{Kind: holdfast.Invalid, Op: "read the theme", Field: "theme." + field, Message: why}
 	}
-	if len(t.Name) > organization.NameBytesMax {
-		return invalid("name", fmt.Sprintf("longer than %d bytes", organization.NameBytesMax))
+	if utf8.RuneCountInString(t.Name) > organization.NameMax {
+		return invalid("name", fmt.Sprintf("longer than %d characters", organization.NameMax))
 	}
 	if _, ok := ParseColour(t.Colour); !ok && t.Colour != "" {
 		return invalid("colour", fmt.Sprintf("%q is not a colour like #2f4bc0", t.Colour))
@@ -105,6 +107,32 @@ func (b *Brand) Look(l *locale.Locale) *Look {
 		b = standard
 	}
 	return b.looks[l]
+}
+
+// Organizer returns the name under which tickets and passes show an event's organizer.
+func (b *Brand) Organizer(l *locale.Locale, spec *eventspec.Spec) string {
+	name := ""
+	if b != nil {
+		name = b.Text(l, b.Profile.Name)
+	}
+	return cmp.Or(name, spec.Details.Contact.Name, spec.Seller.Name, spec.Organization)
+}
+
+// Palette returns the colours of a look on a light or a dark ground.
+func (look *Look) Palette(dark bool) Palette {
+	colour, ok := ParseColour(look.Colour)
+	if !ok {
+		colour = DefaultColour
+	}
+	return colour.Palette(dark)
+}
+
+// RasterLogo returns the logo as a PNG file, or nil if there is none or it is an SVG file.
+func (b *Brand) RasterLogo() []byte {
+	if b == nil || b.Profile.Logo.Width == 0 {
+		return nil
+	}
+	return b.Public.Logo
 }
 
 // Text returns the translation of one of the organizer's own texts, or the text itself if it has none.

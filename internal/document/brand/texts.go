@@ -47,6 +47,38 @@ func EventTexts(s *eventspec.Spec) []Text {
 
 const useAnswer = "Answer"
 
+// PrintedTexts returns the organizer's own texts that tickets and receipts of an event may print, in every language.
+func (b *Brand) PrintedTexts(spec *eventspec.Spec) []string {
+	printed := *spec
+	printed.Details.Description = ""
+	printed.Phases = nil
+	printed.Shapes = nil
+	printed.Prices.Steps = nil
+	printed.Questions = slices.DeleteFunc(slices.Clone(spec.Questions), func(q eventspec.Question) bool {
+		return !q.PerTicket || q.Kind == eventspec.AskConsent
+	})
+	seller := &spec.Seller
+	texts := []string{seller.Name, seller.Address, seller.TaxID, seller.PayTo, spec.Details.Contact.Mail}
+	for _, l := range locale.All {
+		texts = append(texts, b.Organizer(l, spec))
+	}
+	for _, text := range EventTexts(&printed) {
+		texts = append(texts, *text.Value)
+		for _, l := range locale.All {
+			texts = append(texts, b.Text(l, *text.Value))
+		}
+	}
+	for _, section := range spec.Sections {
+		for _, row := range section.Rows {
+			texts = append(texts, row.Label)
+			for _, seat := range row.SeatList() {
+				texts = append(texts, seat.Label)
+			}
+		}
+	}
+	return texts
+}
+
 func addAll[T any](all *[]Text, use string, list *[]T, text func(*T) *string) {
 	*list = slices.Clone(*list)
 	for i := range *list {

@@ -1,6 +1,7 @@
 package eventinfo
 
 import (
+	"bytes"
 	"cmp"
 	"net/url"
 	"strconv"
@@ -15,12 +16,20 @@ import (
 // CalendarType is the media type of a calendar entry.
 const CalendarType = "text/calendar; charset=utf-8"
 
+// MailedCalendarType returns the media type of a result of Calendar in a mail, which must name its method (RFC 6047).
+func MailedCalendarType(file []byte) string {
+	if bytes.Contains(file, []byte("\r\nMETHOD:CANCEL\r\n")) {
+		return CalendarType + "; method=CANCEL"
+	}
+	return CalendarType + "; method=PUBLISH"
+}
+
 // durationDefault is the assumed length of an event without an end time.
 const durationDefault = 2 * time.Hour
 
 // Calendar returns the event as an iCalendar file (RFC 5545), or nil if it has no start time. The entry links to
 // address, the URL of the event or order, and has changedAt as its timestamp. version is the version of spec, which
-// lets calendar apps replace an older entry.
+// lets calendar apps replace an older entry, or remove it if the event is cancelled.
 //
 // Times are in UTC, so that every calendar shows the right instant without knowing the rules of the venue's time zone.
 func Calendar(spec *eventspec.Spec, address string, version uint32, changedAt time.Time, l *locale.Locale) []byte {
@@ -42,7 +51,11 @@ func Calendar(spec *eventspec.Spec, address string, version uint32, changedAt ti
 	line("BEGIN", "VCALENDAR")
 	line("VERSION", "2.0")
 	line("PRODID", "-//holdfast//tickets//EN")
-	line("METHOD", "PUBLISH")
+	method := "PUBLISH"
+	if spec.Status == eventspec.StatusCancelled {
+		method = "CANCEL"
+	}
+	line("METHOD", method)
 	line("BEGIN", "VEVENT")
 	site, _ := url.Parse(address)
 	text("UID", spec.Name+"@"+cmp.Or(site.Host, "holdfast"))
@@ -52,6 +65,9 @@ func Calendar(spec *eventspec.Spec, address string, version uint32, changedAt ti
 	line("DTEND", at(ends))
 	if spec.Status == eventspec.StatusCancelled {
 		line("STATUS", "CANCELLED")
+	}
+	if d.Contact.Mail != "" { // RFC 5546: calendars accept a change only from the entry's organizer
+		line("ORGANIZER", "mailto:"+d.Contact.Mail)
 	}
 	text("SUMMARY", Title(spec))
 	text("LOCATION", Where(spec))

@@ -79,3 +79,35 @@ func StructuredData(spec *eventspec.Spec, url, picture string, offers []Offer) m
 	event["offers"] = all
 	return event
 }
+
+// Reservation returns a ticket as schema.org's EventReservation, from which mail programs make a card and a reminder. It
+// has neither the ticket's code nor a link to it. It is nil if StructuredData is. holder may be empty.
+func Reservation(spec *eventspec.Spec, eventURL, ticketName string, seat eventspec.SeatName, holder string) map[string]any {
+	event := StructuredData(spec, eventURL, "", nil)
+	if event == nil {
+		return nil
+	}
+	for _, name := range []string{"@context", "description", "performer", "offers"} { // a mail may have many tickets
+		delete(event, name)
+	}
+	place := map[string]any{"@type": "Seat", "seatSection": seat.Section}
+	if seat.Row != "" {
+		place["seatRow"] = seat.Row
+		place["seatNumber"] = seat.Number
+	}
+	reservation := map[string]any{
+		"@context":          "https://schema.org",
+		"@type":             "EventReservation",
+		"reservationNumber": ticketName,
+		"reservationStatus": "https://schema.org/ReservationConfirmed",
+		"reservationFor":    event,
+		"reservedTicket":    map[string]any{"@type": "Ticket", "ticketNumber": ticketName, "ticketedSeat": place},
+	}
+	if holder != "" {
+		reservation["underName"] = map[string]any{"@type": "Person", "name": holder}
+	}
+	if spec.Status == eventspec.StatusCancelled {
+		reservation["reservationStatus"] = "https://schema.org/ReservationCancelled"
+	}
+	return reservation
+}

@@ -78,6 +78,12 @@ func (l *Locale) Date(t time.Time) string {
 		t.Format("15:04"))
 }
 
+// Day formats the day of a time, in its own time zone: 12 March 2027.
+func (l *Locale) Day(t time.Time) string {
+	return l.Text("{day} {month} {year}", "day", strconv.Itoa(t.Day()), "month", l.Text(t.Month().String()), "year",
+		strconv.Itoa(t.Year()))
+}
+
 // Month formats the month of a time, in its own time zone: March 2027.
 func (l *Locale) Month(t time.Time) string {
 	return l.Text("{month} {year}", "month", l.Text(t.Month().String()), "year", strconv.Itoa(t.Year()))

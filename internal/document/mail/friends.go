@@ -102,6 +102,7 @@ func (r *Receipts) composeForFriend(ctx context.Context, n ordersummary.Notifica
 			"You receive this email because the ticket's holder entered this address. If you do not accept, we delete it.")
 	case n.Reason == holdfast.NotificationPassedOn || n.Reason == holdfast.NotificationRecalled:
 	case holds && n.Reason != holdfast.NotificationTransferOffered:
+		v.tickets = []ordersummary.Ticket{t}
 		id := holdfast.TicketID{Order: n.Order, Number: t.Number}
 		button(tr.Text("View my ticket"), r.cfg.FriendLinks.HolderPath(id, n.Transfer))
 		v.Footnote += " " + tr.Text("Anyone with the link above can use the ticket, so please do not share it.")
@@ -112,7 +113,7 @@ func (r *Receipts) composeForFriend(ctx context.Context, n ordersummary.Notifica
 		return message, false, err
 	}
 	if holds && slices.Contains(reasonsWithTickets, n.Reason) {
-		err = r.attachTickets(&message, data, ticket.Holder{Person: to, Only: t.Number}, tr)
+		err = r.attachTickets(ctx, &message, n.Event, data, ticket.Holder{Person: to, Only: t.Number}, tr)
 	}
 	return message, true, err
 }

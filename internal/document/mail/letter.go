@@ -95,11 +95,7 @@ const (
 )
 
 func newLookView(look *brand.Look, site string) lookView {
-	colour, ok := brand.ParseColour(look.Colour)
-	if !ok {
-		colour = brand.DefaultColour
-	}
-	v := lookView{Look: look, Light: colour.Palette(false), Dark: colour.Palette(true)}
+	v := lookView{Look: look, Light: look.Palette(false), Dark: look.Palette(true)}
 	// An SVG logo has no size. Most mail programs would not show it.
 	if w, h := int(look.Logo.Width), int(look.Logo.Height); look.LogoURL != "" && site != "" && w > 0 && h > 0 {
 		v.Image = site + look.LogoURL

@@ -35,6 +35,9 @@ type Message struct {
 	// Tickets is a PDF that is attached under the name TicketsName; may be empty.
 	Tickets     []byte
 	TicketsName string
+	// Invoice is a PDF that is attached under the name InvoiceName; may be empty.
+	Invoice     []byte
+	InvoiceName string
 }
 
 // Format makes package fmt print a placeholder instead of the message, whose links give access to tickets.
@@ -52,8 +55,8 @@ type Sender interface {
 
 // Size limits of a message.
 const (
-	subjectBytesMax = 200
-	bodyBytesMax    = 256 << 10
+	subjectBytesMax = holdfast.MessageSubjectBytesMax
+	bodyBytesMax    = 1 << 20
 )
 
 // check refuses values that could inject headers or recipients.

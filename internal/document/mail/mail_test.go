@@ -147,14 +147,14 @@ func TestHeaderInjectionIsRefused(t *testing.T) {
 	o := outbox(t, server, nil)
 	for name, change := range map[string]func(*mail.Message){
 		"subject":      func(l *mail.Message) { l.Subject = "tickets\r\nBcc: everybody@example.org" },
-		"subject long": func(l *mail.Message) { l.Subject = strings.Repeat("x", 201) },
+		"subject long": func(l *mail.Message) { l.Subject = strings.Repeat("x", holdfast.MessageSubjectBytesMax+1) },
 		"no subject":   func(l *mail.Message) { l.Subject = "" },
 		"name":         func(l *mail.Message) { l.To.Name = "Anna\r\nBcc: everybody@example.org" },
 		"address":      func(l *mail.Message) { l.To.Mail = "anna@example.org>\r\nRCPT TO:<everybody@example.org" },
 		"two":          func(l *mail.Message) { l.To.Mail = "anna@example.org, everybody@example.org" },
 		"id":           func(l *mail.Message) { l.ID = "x>\r\nBcc: everybody@example.org" },
 		"no text":      func(l *mail.Message) { l.Text = "" },
-		"a book":       func(l *mail.Message) { l.Text = strings.Repeat("x", 300<<10) },
+		"a book":       func(l *mail.Message) { l.Text = strings.Repeat("x", 1<<20) },
 	} {
 		l := sampleMessage()
 		change(&l)

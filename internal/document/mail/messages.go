@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/document/receipt"
 )
 
 // messageView is the data passed to the mail templates.
@@ -39,6 +40,10 @@ type messageView struct {
 	NewTotal    string
 
 	FeeName, FeesIncluded string
+
+	Reservations []map[string]any      // see eventinfo.Reservation
+	tickets      []ordersummary.Ticket // the reader's
+	holder       string
 }
 
 // Words are what an organizer has written, as plain text. A mail with a subject of its own has nothing else to say; in
@@ -76,7 +81,7 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 		subject:  locale.Message("Your tickets and invoice for {title}"),
 		linkText: locale.Message("View my tickets"),
 		paragraphs: []string{
-			locale.Message("Thank you for your order. Your tickets are ready, but the invoice is not paid yet. Please pay it."),
+			locale.Message("Thank you for your order. Your tickets are ready, but the invoice is not paid yet."),
 		},
 	},
 	holdfast.NotificationDisputeWon: {
@@ -216,13 +221,15 @@ func compose(
 		v.Total = tr.Money(data.Total)
 		v.addDetails(data, reason)
 		v.addTicketsAndAmounts(data)
+		v.tickets = slices.DeleteFunc(slices.Clone(data.Tickets), func(t ordersummary.Ticket) bool { return !t.Holder.IsZero() })
 	}
 	message, err = finish(v, data, reason, texts.subject)
 	return message, true, err
 }
 
 func newMessageView(data *messageData, name string, tr *locale.Locale) messageView {
-	v := messageView{Letter: Letter{Brand: data.brand, Locale: tr, Greeting: tr.Text("Hello,")}, Title: data.Title}
+	v := messageView{Letter: Letter{Brand: data.brand, Locale: tr, Greeting: tr.Text("Hello,")}, Title: data.Title,
+		holder: name}
 	if u, err := url.Parse(data.link); err == nil && u.Host != "" {
 		v.Site = u.Scheme + "://" + u.Host
 	}
@@ -241,7 +248,15 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 	tr := v.Locale
 	site := v.Site
 	v.Subject = tr.Text(subject, "title", data.Title)
+	isCancellation := reason == holdfast.NotificationEventCancelled
+	if starts := data.Spec.Details.Starts; isCancellation && starts.IsSet() { // its reader may have tickets for other dates
+		v.Subject = tr.Text("{title} on {day} is cancelled", "title", data.Title,
+			"day", tr.Day(eventinfo.VenueTime(starts, data.Spec.TimeZone.Name)))
+	}
 	v.addWords(data.words)
+	if isCancellation || slices.Contains(reasonsWithTickets, reason) {
+		v.addReservations(data)
+	}
 	v.When = eventinfo.When(data.Spec, tr)
 	v.Doors = eventinfo.TimeOfDay(data.Spec.Details.Doors, data.Spec, tr)
 	v.Where = eventinfo.Where(data.Spec)
@@ -262,7 +277,7 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 	if message, err = render(v); err != nil {
 		return message, err
 	}
-	if isNew || reason == holdfast.NotificationPostponed || reason == holdfast.NotificationDateChanged ||
+	if isNew || isCancellation || reason == holdfast.NotificationPostponed || reason == holdfast.NotificationDateChanged ||
 		reason == holdfast.NotificationVenueChanged ||
 		reason == holdfast.NotificationEventChanged {
 		// People share calendar entries, so the entry links to the event page. A link to the order would give others
@@ -270,6 +285,18 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 		message.Calendar = eventinfo.Calendar(data.Spec, site+"/e/"+data.EventName, data.EventVersion, data.SoldAt, tr)
 	}
 	return message, nil
+}
+
+// addReservations describes the reader's tickets to mail programs.
+func (v *messageView) addReservations(data *messageData) {
+	for _, t := range v.tickets {
+		if t.Extra || !t.Valid() && t.Status != holdfast.TicketEventCancelled {
+			continue
+		}
+		if r := eventinfo.Reservation(data.Spec, v.Site+"/e/"+data.EventName, t.Name, t.SeatName, v.holder); r != nil {
+			v.Reservations = append(v.Reservations, r)
+		}
+	}
 }
 
 // addressChanged returns the notice to an order's previous address. That may be a stranger's, so the notice has no
@@ -343,6 +370,12 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }
 	date := func(ms int64) string { return eventinfo.Date(ms, data.Spec, tr) }
 	switch reason {
+	case holdfast.NotificationInvoiced:
+		order, _ := data.Source()
+		if data.invoice != nil && order.InvoiceOpen {
+			due := holdfast.Money{AmountMinor: order.InvoiceDueMinor(), Currency: data.Total.Currency}
+			v.Paragraphs = append(v.Paragraphs, receipt.Demand(data.invoice, due, tr)...)
+		}
 	case holdfast.NotificationRefunded:
 		v.addRefund(data)
 	case holdfast.NotificationPassedOn, holdfast.NotificationRecalled, holdfast.NotificationReturned,

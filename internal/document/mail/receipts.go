@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/document/receipt"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -112,11 +113,23 @@ func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notificat
 }
 
 // composeForBuyer renders the mail to an order's buyer. ok is false if this kind of notification has no mail.
-func (r *Receipts) composeForBuyer(_ context.Context, n ordersummary.Notification, data *messageData,
+func (r *Receipts) composeForBuyer(ctx context.Context, n ordersummary.Notification, data *messageData,
 	to person.Person, l *locale.Locale) (message Message, ok bool, err error) {
+	isSale := n.Reason == holdfast.NotificationPaid || n.Reason == holdfast.NotificationInvoiced
+	if order, _ := data.Source(); isSale && receipt.IsInvoice(order.SaleKind, to) {
+		if data.invoice, err = r.cfg.Orders.Invoice(ctx, n.Event, n.Order); err != nil {
+			return message, false, err
+		}
+	}
 	message, ok, err = compose(data, n.Reason, to.Name, l)
 	if err == nil && ok && slices.Contains(reasonsWithTickets, n.Reason) {
-		err = r.attachTickets(&message, data, ticket.Holder{Person: to}, l)
+		err = r.attachTickets(ctx, &message, n.Event, data, ticket.Holder{Person: to}, l)
+	}
+	if err == nil && data.invoice != nil {
+		var file receipt.File
+		file, err = r.cfg.Printer.Receipts([]holdfast.Receipt{*data.invoice}, "", to, l)
+		message.Invoice = file.Content
+		message.InvoiceName = file.Name
 	}
 	return message, ok, err
 }
@@ -129,7 +142,7 @@ var reasonsWithTickets = []holdfast.NotificationReason{
 }
 
 // attachTickets adds a holder's valid tickets to a message, if there are any.
-func (r *Receipts) attachTickets(message *Message, data *messageData,
+func (r *Receipts) attachTickets(ctx context.Context, message *Message, event holdfast.EventRef, data *messageData,
 	holder ticket.Holder, l *locale.Locale) error {
 	if r.cfg.Signer == nil {
 		return nil
@@ -139,9 +152,11 @@ func (r *Receipts) attachTickets(message *Message, data *messageData,
 	if len(set.Usable()) == 0 {
 		return nil
 	}
+	set.Brand = data.brand
+	set.Picture = func() ([]byte, error) { return r.cfg.Orders.Picture(ctx, event) }
 	var err error
 	message.TicketsName = set.FileName()
-	message.Tickets, err = r.cfg.Printer.PDF(set, l)
+	message.Tickets, err = r.cfg.Printer.PDF(set, ticket.A4, l)
 	return err
 }
 
@@ -154,6 +169,7 @@ type messageData struct {
 	about     []holdfast.TicketNumber // see ordersummary.Notification
 	refunded  holdfast.Money
 	words     Words
+	invoice   *holdfast.Receipt // set if it is attached
 }
 
 // readMessageData reads the order or waitlist offer that a notification refers to. It returns nil if no mail should be

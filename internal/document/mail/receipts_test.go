@@ -3,11 +3,14 @@ package mail_test
 import (
 	"context"
 	"encoding/base64"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"mime"
 	"mime/multipart"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -38,7 +41,8 @@ type shop struct {
 
 func newShop(t *testing.T, buyer person.Person) *shop { return newSigningShop(t, buyer, nil) }
 
-// newSigningShop returns a shop that attaches tickets, unless signer is nil.
+// newSigningShop returns a shop that attaches tickets, unless signer is nil. A buyer with an addressee has an open
+// invoice.
 func newSigningShop(t *testing.T, buyer person.Person, signer *ticketcode.Signer) *shop {
 	t.Helper()
 	cluster := testcluster.New(t, testcluster.Config{})
@@ -49,6 +53,7 @@ func newSigningShop(t *testing.T, buyer person.Person, signer *ticketcode.Signer
 		Name:         "concert",
 		Organization: "acme",
 		Title:        "Spring <Concert>",
+		Seller:       eventspec.Seller{PayTo: "IBAN DE02"},
 		Currency:     "eur",
 		Tiers:        []eventspec.Tier{{Name: "seat", PriceMinor: 4950}},
 		Sections: []eventspec.Section{
@@ -66,11 +71,13 @@ func newSigningShop(t *testing.T, buyer person.Person, signer *ticketcode.Signer
 		must(t, err)
 		must(t, person.StoreOf(s.client).PutPerson(ctx, event, h.ID, blob))
 	}
+	invoiced := buyer.Billing != person.Billing{}
 	if _, err := s.client.Sell(ctx, client.SellRequest{
-		Event:    event,
-		Hold:     h.ID,
-		SaleKind: holdfast.SoldByInvoice,
-		Amount:   h.Amount,
+		Event:       event,
+		Hold:        h.ID,
+		SaleKind:    map[bool]holdfast.SaleKind{true: holdfast.SoldByInvoice, false: holdfast.SoldForCash}[invoiced],
+		InvoiceOpen: invoiced,
+		Amount:      h.Amount,
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -320,5 +327,73 @@ func TestPreviousAddressGetsANoticeWithoutLink(t *testing.T) {
 		if strings.Contains(string(mails[0].Raw), secret) {
 			t.Errorf("the notice has %q:\n%s", secret, mails[0].Raw)
 		}
+	}
+}
+
+// keep returns a service like that of the shop, which keeps its messages.
+func (s *shop) keep(t *testing.T) (*mail.Receipts, *mail.Mailbox) {
+	box := new(mail.Mailbox)
+	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{
+		Orders:       ordersummary.NewOrderReader(s.client),
+		PersonalData: person.StoreOf(s.client),
+		Vault:        s.vault,
+		Sender:       box,
+		OrderLink:    func(holdfast.EventID, holdfast.OrderID, uint16) string { return "https://tickets.example/o/1?t=1" },
+	})
+	must(t, err)
+	return receipts, box
+}
+
+func TestTheMailOfAnInvoiceAsksForTheMoney(t *testing.T) {
+	school := anna
+	school.Billing = person.Billing{Name: "Hill School", Address: "1 Hill Road"}
+	s := newShop(t, school)
+	receipts, box := s.keep(t)
+	s.cause.Reason = holdfast.NotificationInvoiced
+	must(t, receipts.Send(t.Context(), s.cause))
+	m := box.Messages()[0]
+	demand := regexp.MustCompile(`(?s)Please pay €99.00 by \d+ \w+ \d+, and give the reference E1-000001\..*Pay to: IBAN DE02`)
+	if !demand.MatchString(m.Text) || m.InvoiceName != "E1-000001.pdf" || !strings.HasPrefix(string(m.Invoice), "%PDF") {
+		t.Errorf("attached: %q\n%s", m.InvoiceName, m.Text)
+	}
+}
+
+func TestACancellationRemovesWhatTheTicketsMailHasAdded(t *testing.T) {
+	s := newShop(t, anna)
+	event, err := s.client.Event(t.Context(), s.cause.Event)
+	must(t, err)
+	event.Spec.TimeZone.Name = "Europe/Berlin"
+	event.Spec.Details.Venue.Name = "Stadttheater"
+	event.Spec.Details.Starts = eventspec.LocalTime{UnixMs: 3_829_658_400_000, Local: "2091-05-10 20:00"}
+	c := conn.Of(s.client)
+	must(t, c.Send(t.Context(), s.cause.Event, &command.PutEvent{ExpectedVersion: event.Version, Spec: event.Spec, Confirm: true}))
+	receipts, box := s.keep(t)
+	must(t, receipts.Send(t.Context(), s.cause))
+	must(t, c.Send(t.Context(), s.cause.Event, &command.CancelEvent{Confirm: true}))
+	s.cause.Reason = holdfast.NotificationEventCancelled
+	must(t, receipts.Send(t.Context(), s.cause))
+
+	var got []string
+	for _, m := range slices.Backward(box.Messages()) {
+		var reservations []struct {
+			Type              string `json:"@type"`
+			ReservationStatus string
+			ReservationFor    struct{ Name, StartDate string }
+			ReservedTicket    struct{ TicketedSeat struct{ SeatNumber string } }
+		}
+		_, script, _ := strings.Cut(m.HTML, `<script type="application/ld+json">`)
+		script, _, _ = strings.Cut(script, "</script>")
+		must(t, json.Unmarshal([]byte(script), &reservations))
+		entry := regexp.MustCompile(`(?m)^(METHOD|UID|SEQUENCE):\S+`).FindAllString(string(m.Calendar), -1)
+		got = append(got, fmt.Sprint(m.Subject, entry, len(reservations), reservations[0]))
+	}
+	want := []string{
+		"Your tickets for Spring <Concert>[METHOD:PUBLISH UID:concert@tickets.example SEQUENCE:2] 2 {EventReservation " +
+			"https://schema.org/ReservationConfirmed {Spring <Concert> 2091-05-10T20:00:00+02:00} {{3}}}",
+		"Spring <Concert> on 10 May 2091 is cancelled[METHOD:CANCEL UID:concert@tickets.example SEQUENCE:3] 2 " +
+			"{EventReservation https://schema.org/ReservationCancelled {Spring <Concert> 2091-05-10T20:00:00+02:00} {{3}}}",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got  %q\nwant %q", got, want)
 	}
 }

@@ -220,9 +220,13 @@ func (s *SMTP) Deliver(ctx context.Context, message Message) error {
 		m.AttachReadSeeker(message.TicketsName, bytes.NewReader(message.Tickets),
 			gomail.WithFileContentType(ticket.PDFType))
 	}
+	if message.Invoice != nil {
+		m.AttachReadSeeker(message.InvoiceName, bytes.NewReader(message.Invoice),
+			gomail.WithFileContentType(ticket.PDFType))
+	}
 	if message.Calendar != nil {
 		m.AttachReadSeeker("event.ics", bytes.NewReader(message.Calendar),
-			gomail.WithFileContentType(eventinfo.CalendarType))
+			gomail.WithFileContentType(gomail.ContentType(eventinfo.MailedCalendarType(message.Calendar))))
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()

@@ -105,12 +105,15 @@ func Order(o *holdfast.Order, buyer person.Person, holders map[holdfast.Transfer
 			Reference:   r.Reference,
 		})
 	}
-	for _, a := range buyer.Answers.List(o.Seats) {
+	for _, a := range person.AnswersOf(o, o.Seats, buyer, holders) {
 		answer := organizer.Answer{Question: a.Question, Answer: a.Value}
 		if a.Seat != person.WholeOrder {
 			answer.Seat = layout.Label(a.Seat)
 		}
 		out.Answers = append(out.Answers, answer)
+	}
+	if buyer.Billing != (person.Billing{}) {
+		out.Billing = new(organizer.Billing(buyer.Billing))
 	}
 	if o.MailHash != (holdfast.MailHash{}) {
 		out.Contact = o.MailHash.String()

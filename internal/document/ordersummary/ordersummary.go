@@ -127,6 +127,24 @@ func (reader *OrderReader) Summary(ctx context.Context, ref holdfast.EventRef, i
 	return s, nil
 }
 
+// Invoice reads the document of an order's latest sale. It returns nil if the order cost nothing.
+func (reader *OrderReader) Invoice(
+	ctx context.Context, ref holdfast.EventRef, id holdfast.OrderID,
+) (*holdfast.Receipt, error) {
+	all, err := reader.client.OrderReceipts(ctx, ref, id)
+	for _, r := range slices.Backward(all) {
+		if !r.IsCreditNote() {
+			return &r, nil
+		}
+	}
+	return nil, err
+}
+
+// Picture reads an event's picture.
+func (reader *OrderReader) Picture(ctx context.Context, ref holdfast.EventRef) ([]byte, error) {
+	return reader.client.Picture(ctx, ref)
+}
+
 // Offer returns the summary of a hold that is offered to a buyer on the waitlist, and the time at which the offer
 // expires. That time is zero if the offer has ended or its buyer has begun to pay.
 func (reader *OrderReader) Offer(

@@ -1,5 +1,5 @@
-// Package pdf writes simple PDF documents (ISO 32000-1): filled shapes, lines, and text in Latin, Greek, Cyrillic,
-// Hebrew and Arabic. The same calls give the same bytes.
+// Package pdf writes simple PDF documents (ISO 32000-1): filled shapes, lines, pictures, and text in Latin, Greek,
+// Cyrillic, Hebrew and Arabic. The same calls give the same bytes.
 //
 // go-text/typesetting shapes the text. The outlines of the glyphs that a document uses become a Type 3 font, so no font
 // file is parsed or cut for each document, and the text can still be searched and copied.
@@ -15,7 +15,7 @@ import (
 	"unicode/utf16"
 )
 
-// The size of a page, which is A4. All lengths are in points of 1/72 inch, measured from the top left corner.
+// The size of an A4 page. All lengths are in points of 1/72 inch, measured from the top left corner.
 const (
 	PageWidth  = 595
 	PageHeight = 842
@@ -23,7 +23,10 @@ const (
 
 // Document is a PDF that is being drawn. It is not safe for concurrent use.
 type Document struct {
+	width, height float64 // of each page
+
 	setter  *typesetter
+	images  []*Image
 	page    []byte   // the operators of the current page
 	pages   [][]byte // the finished pages, as stream objects
 	shaped  map[paragraph]shapedText
@@ -32,10 +35,10 @@ type Document struct {
 	missing []rune
 }
 
-// New returns a document without pages. Finish must be called once.
-func New() *Document {
-	return &Document{setter: typesetters.Get().(*typesetter), shaped: map[paragraph]shapedText{},
-		indexes: map[glyph]int{}}
+// New returns a document whose pages will have this size. Finish must be called once.
+func New(width, height float64) *Document {
+	return &Document{width: width, height: height, setter: typesetters.Get().(*typesetter),
+		shaped: map[paragraph]shapedText{}, indexes: map[glyph]int{}}
 }
 
 // EndPage makes a page of what was drawn since the last one.
@@ -68,28 +71,28 @@ func (d *Document) setColour(operator string, c color.RGBA) {
 // Fill draws a filled rectangle.
 func (d *Document) Fill(x, y, width, height float64, c color.RGBA) {
 	d.setColour("rg", c)
-	d.op("re f", x, PageHeight-y-height, width, height)
+	d.op("re f", x, d.height-y-height, width, height)
 }
 
 // Frame draws the outline of a rectangle.
 func (d *Document) Frame(x, y, width, height float64, c color.RGBA) {
 	d.setColour("RG", c)
-	d.op("re S", x, PageHeight-y-height, width, height)
+	d.op("re S", x, d.height-y-height, width, height)
 }
 
 // Dashes draws a horizontal dashed line.
 func (d *Document) Dashes(x, y, width float64, c color.RGBA) {
 	d.setColour("RG", c)
 	d.op("q [4 4] 0 d")
-	d.op("m", x, PageHeight-y)
-	d.op("l S Q", x+width, PageHeight-y)
+	d.op("m", x, d.height-y)
+	d.op("l S Q", x+width, d.height-y)
 }
 
 // Grid draws the black cells of a square of n by n cells, such as a QR code. They are one filled path, because some
 // viewers leave seams between separate rectangles, and blur images.
 func (d *Document) Grid(x, y, side float64, n int, black func(column, row int) bool) {
 	d.op("q 0 g")
-	d.op("cm", side/float64(n), 0, 0, -side/float64(n), x, PageHeight-y)
+	d.op("cm", side/float64(n), 0, 0, -side/float64(n), x, d.height-y)
 	for row := range n {
 		for column := 0; column < n; column++ {
 			from := column
@@ -117,7 +120,10 @@ func (d *Document) Finish(title, language string) (file []byte, missing []rune) 
 	f.offsets = make([]int, info)
 	f.WriteString("%PDF-1.4\n%\xe2\xe3\xcf\xd3\n")
 
-	var fonts, pages strings.Builder
+	var fonts, images, pages strings.Builder
+	for i, image := range d.images {
+		fmt.Fprintf(&images, "/I%d %d 0 R", i, f.add(image.object))
+	}
 	for from := 0; from < len(d.glyphs); from += fontGlyphsMax {
 		glyphs := d.glyphs[from:min(from+fontGlyphsMax, len(d.glyphs))]
 		fmt.Fprintf(&fonts, "/F%d %d 0 R", from/fontGlyphsMax, d.writeFont(&f, glyphs))
@@ -127,8 +133,8 @@ func (d *Document) Finish(title, language string) (file []byte, missing []rune) 
 		fmt.Fprintf(&pages, "%d 0 R ", f.add(page))
 	}
 	f.set(catalogue, fmt.Appendf(nil, "<</Type/Catalog/Pages %d 0 R/Lang<FEFF%s>>>", pageTree, hexUTF16(language)))
-	f.set(pageTree, fmt.Appendf(nil, "<</Type/Pages/Count %d/Kids[%s]/MediaBox[0 0 %d %d]/Resources<</Font<<%s>>>>>>",
-		len(d.pages), &pages, PageWidth, PageHeight, &fonts))
+	f.set(pageTree, fmt.Appendf(nil, "<</Type/Pages/Count %d/Kids[%s]/MediaBox[0 0 %g %g]"+
+		"/Resources<</Font<<%s>>/XObject<<%s>>>>>>", len(d.pages), &pages, d.width, d.height, &fonts, &images))
 	f.set(info, fmt.Appendf(nil, "<</Title<FEFF%s>/Producer(holdfast)>>", hexUTF16(title)))
 
 	table := f.Len()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/go-text/typesetting/bidi"
 	"github.com/go-text/typesetting/di"
+	"github.com/go-text/typesetting/font/opentype"
 	"github.com/go-text/typesetting/shaping"
 	"golang.org/x/image/math/fixed"
 )
@@ -62,7 +63,7 @@ func (d *Document) Text(x, y, width float64, style Style, text string) (bottom f
 		d.page = strconv.AppendFloat(d.page, size/em, 'f', 6, 64)
 		d.page = strconv.AppendFloat(append(d.page, " 0 0 "...), size/em, 'f', 6, 64)
 		d.page = append(d.page, ' ')
-		d.op("Tm", left, PageHeight-y-size)
+		d.op("Tm", left, d.height-y-size)
 		var penX, penY int
 		for _, g := range l.glyphs {
 			i := d.index(g.glyph)
@@ -126,6 +127,10 @@ func direction(level bidi.Level) di.Direction {
 	return di.DirectionLTR
 }
 
+// noLigatures keeps letters apart where a script allows it. Ghostscript 10.08 loses the text of a glyph that stands for
+// several, so an archived "Steffi" would read "SteH".
+var noLigatures = []shaping.FontFeature{{Tag: opentype.MustNewTag("liga")}, {Tag: opentype.MustNewTag("clig")}}
+
 func (t *typesetter) shape(p paragraph) (out shapedText) {
 	text := []rune(p.text)
 	choice := faces{t.regular, t.regular}
@@ -137,7 +142,7 @@ func (t *typesetter) shape(p paragraph) (out shapedText) {
 	var runs []shaping.Output
 	for _, l := range levels {
 		whole := shaping.Input{Text: text, RunStart: l.Start, RunEnd: l.End, Direction: direction(l.Level),
-			Size: fixed.I(em)}
+			Size: fixed.I(em), FontFeatures: noLigatures}
 		for _, part := range t.segmenter.Split(whole, choice) {
 			runs = append(runs, t.shaper.Shape(part))
 		}

@@ -63,9 +63,16 @@ func TestArabicLettersAreJoined(t *testing.T) {
 }
 
 func TestTextShrinksBeforeItIsCut(t *testing.T) {
-	d := New()
+	d := New(PageWidth, PageHeight)
 	d.Text(0, 0, 60, Style{Size: 28}, "Balcony-12")
 	if i := slices.IndexFunc(d.glyphs, func(g glyph) bool { return g.text == "…" }); i >= 0 || len(d.glyphs) != 10 {
 		t.Errorf("%d glyphs, the ellipsis is at %d", len(d.glyphs), i)
+	}
+}
+
+func TestEachLatinLetterHasItsOwnGlyph(t *testing.T) {
+	const text = "Steffi at the box office, first floor"
+	if got := len(shaped(text, 100*em, 1).lines[0].glyphs); got != len(text) {
+		t.Errorf("%d glyphs for %d letters", got, len(text))
 	}
 }

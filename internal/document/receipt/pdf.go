@@ -1,6 +1,7 @@
 package receipt
 
 import (
+	"cmp"
 	"image/color"
 	"slices"
 	"strconv"
@@ -10,30 +11,42 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/pdf"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
-// PDF returns a file with the documents of an order, each from a new A4 page, and a name for it that has only letters,
-// digits, hyphens and a dot. If number is not empty, the file has only that document. The same documents give the same
-// bytes. Without any, the error is of the code not_found.
-func PDF(all []holdfast.Receipt, number string, l *locale.Locale) (file []byte, name string, err error) {
+// File is a PDF of documents.
+type File struct {
+	Name    string // has only letters, digits, hyphens and a dot
+	Content []byte
+	Missing []rune // the characters that it shows as boxes
+}
+
+// PDF returns the documents of an order, each from a new A4 page. If number is not empty, the file has only that
+// document. buyer is the addressee of an invoice, and may be zero. The same arguments give the same bytes. Without any
+// document, the error is of the code not_found.
+func PDF(all []holdfast.Receipt, number string, buyer person.Person, l *locale.Locale) (File, error) {
 	all = slices.DeleteFunc(slices.Clone(all), func(r holdfast.Receipt) bool {
 		return number != "" && r.Number != number
 	})
 	if len(all) == 0 {
-		return nil, "", apierror.NotFound("receipt")
+		return File{}, apierror.NotFound("receipt")
 	}
-	d := pdf.New()
+	s := sheet{Document: pdf.New(pdf.PageWidth, pdf.PageHeight), l: l, isInvoice: IsInvoice(all[0].SaleKind, buyer)}
+	if s.isInvoice {
+		s.to = cmp.Or(buyer.Billing, person.Billing{Name: buyer.Name})
+	}
 	for i := range all {
-		(&sheet{Document: d, r: &all[i], l: l}).draw()
+		s.r = &all[i]
+		s.draw()
 	}
 	title := all[0].Title + " · " + all[0].Code.String()
-	name = "receipts-" + all[0].Code.String()
+	file := File{Name: "receipts-" + all[0].Code.String() + ".pdf"}
 	if len(all) == 1 {
-		title = Heading(all[0].Kind, all[0].Number, l)
-		name = all[0].Number
+		title = s.heading()
+		file.Name = all[0].Number + ".pdf"
 	}
-	file, _ = d.Finish(title, l.Tag)
-	return file, name + ".pdf", nil
+	file.Content, file.Missing = s.Finish(title, l.Tag)
+	return file, nil
 }
 
 // The layout, in points. It also fits on Letter paper.
@@ -63,25 +76,43 @@ type sheet struct {
 	r *holdfast.Receipt
 	l *locale.Locale
 	y float64
+
+	isInvoice bool
+	to        person.Billing
+}
+
+func (s *sheet) heading() string { return Heading(s.r.Kind, s.r.Number, s.isInvoice, s.l) }
+
+// party draws the seller or the addressee.
+func (s *sheet) party(name pdf.Style, p person.Billing) {
+	s.y = s.Text(margin, s.y, width, name, p.Name)
+	s.y = s.Text(margin, s.y+2, width, plain, p.Address)
+	if p.TaxID != "" {
+		s.y = s.Text(margin, s.y+2, width, plain, s.l.Text("Tax ID: {value}", "value", p.TaxID))
+	}
 }
 
 func (s *sheet) draw() {
 	r := s.r
 	l := s.l
-	s.y = s.Text(margin, margin, width, pdf.Style{Size: 13, Colour: ink, Bold: true, Lines: 3}, r.SellerName)
-	s.y = s.Text(margin, s.y+2, width, plain, r.SellerAddress)
-	if r.SellerTaxID != "" {
-		s.y = s.Text(margin, s.y+2, width, plain, l.Text("Tax ID: {value}", "value", r.SellerTaxID))
+	s.y = margin
+	s.party(pdf.Style{Size: 13, Colour: ink, Bold: true, Lines: 3},
+		person.Billing{Name: r.SellerName, Address: r.SellerAddress, TaxID: r.SellerTaxID})
+	if s.to.Name != "" {
+		s.y = s.Text(margin, s.y+28, width, label, l.Text("Billed to")) + 2
+		s.party(bold, s.to)
 	}
-	s.y = s.Text(margin, s.y+36, width, pdf.Style{Size: 20, Colour: ink, Bold: true},
-		Heading(r.Kind, r.Number, l)) + gap
+	s.y = s.Text(margin, s.y+36, width, pdf.Style{Size: 20, Colour: ink, Bold: true}, s.heading()) + gap
 	if r.Test {
 		s.y = s.Text(margin, s.y, width, bold, l.Text("From a shop in test mode. Not valid for tax.")) + gap
 	}
 	s.y += gap
 	s.fact(l.Text("Issued"), l.Time(IssuedAt(r)))
+	if !r.Due.IsZero() {
+		s.fact(l.Text("Due on"), l.Day(DueAt(r)))
+	}
 	if r.IsCreditNote() {
-		s.fact(l.Text("Corrects"), Heading(holdfast.LedgerSale, r.Corrects, l))
+		s.fact(l.Text("Corrects"), Heading(holdfast.LedgerSale, r.Corrects, s.isInvoice, l))
 		s.fact(l.Text("Reason"), l.Text(reasons[r.Kind]))
 	}
 	s.fact(l.Text("Event"), r.Title)
@@ -90,6 +121,16 @@ func (s *sheet) draw() {
 	}
 	s.fact(l.Text("Order code"), r.Code.String())
 	s.fact(l.Text("Way of payment"), l.Text(waysOfPayment[r.SaleKind]))
+
+	taxes := r.Taxes()
+	if !r.Due.IsZero() {
+		s.y += 2 * gap
+		for _, sentence := range Demand(r, holdfast.Money{AmountMinor: taxes.Sum().GrossMinor, Currency: r.Currency}, l) {
+			s.y = s.Text(margin, s.y, width, bold, sentence) + gap/2
+		}
+	} else if s.isInvoice && !r.IsCreditNote() {
+		s.y = s.Text(margin, s.y+2*gap, width, bold, l.Text("This invoice is paid."))
+	}
 
 	s.y += 4 * gap
 	s.header(l.Text("Item"))
@@ -100,7 +141,6 @@ func (s *sheet) draw() {
 		}
 		s.amounts(plain, text, l.Percent(line.TaxBps), line.Taxed)
 	}
-	taxes := r.Taxes()
 	s.amounts(bold, l.Text("Total"), "", taxes.Sum())
 	if len(taxes) > 1 {
 		s.y += 4 * gap
@@ -131,7 +171,7 @@ func (s *sheet) amounts(style pdf.Style, text, rate string, t holdfast.Taxed) {
 func (s *sheet) row(style pdf.Style, text, rate string, amounts ...string) {
 	if s.y > bottom {
 		s.EndPage()
-		s.y = s.Text(margin, margin, width, bold, Heading(s.r.Kind, s.r.Number, s.l)) + 2*gap
+		s.y = s.Text(margin, margin, width, bold, s.heading()) + 2*gap
 		s.header(s.l.Text("Item"))
 	}
 	end := s.Text(margin, s.y, textWidth, style, text)

@@ -2,18 +2,26 @@ package receipt
 
 import (
 	"bytes"
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
-var keep = flag.String("keep", "", "write the PDFs into this folder, to look at them")
+var (
+	keep    = flag.String("keep", "", "write the PDFs into this folder, to look at them")
+	readers = flag.Bool("readers", false, "also read the PDFs with Debian's poppler-utils")
+)
 
 func TestPDFHasThePagesOfTheDocumentsAskedFor(t *testing.T) {
 	line := func(kind holdfast.LedgerPartKind, name string, count int, bps uint16, gross, tax int64) holdfast.ReceiptLine {
@@ -45,7 +53,9 @@ func TestPDFHasThePagesOfTheDocumentsAskedFor(t *testing.T) {
 		number, language, name string
 		pages                  int
 	}{{sale.Number, "en", "E7-000012.pdf", 1}, {"", "de", "receipts-" + sale.Code.String() + ".pdf", 5}} {
-		file, name, err := PDF(all, c.number, locale.Find(c.language))
+		made, err := PDF(all, c.number, person.Person{}, locale.Find(c.language))
+		file := made.Content
+		name := made.Name
 		if err != nil || name != c.name || !bytes.Contains(file, fmt.Appendf(nil, "/Count %d/", c.pages)) {
 			t.Errorf("%+v: %s with %d pages, %v", c, name, bytes.Count(file, []byte("/Type/Page/")), err)
 		}
@@ -55,7 +65,97 @@ func TestPDFHasThePagesOfTheDocumentsAskedFor(t *testing.T) {
 			}
 		}
 	}
-	if _, _, err := PDF(all, "E7-000013", locale.English); err == nil {
+	if _, err := PDF(all, "E7-000013", person.Person{}, locale.English); err == nil {
 		t.Error("the number of another order's document was accepted")
+	}
+}
+
+// invoice is that of a school, which has yet to pay.
+func invoice() (holdfast.Receipt, person.Person) {
+	r := holdfast.Receipt{Number: "E7-000012", Kind: holdfast.LedgerSale, At: time.UnixMilli(1_800_000_000_000),
+		TimeZone: "Europe/Berlin", SellerName: "Stadttheater GmbH", SellerAddress: "Theaterplatz 1, 12345 Neustadt",
+		SellerTaxID: "DE123456789", Due: time.UnixMilli(1_801_263_600_000), PayTo: "IBAN DE02 1203 0000 0000 2020 51",
+		Title: "Hamlet", Starts: time.UnixMilli(1_804_876_200_000), Code: 123456789, SaleKind: holdfast.SoldByInvoice,
+		Currency: "eur", Lines: []holdfast.ReceiptLine{
+			{Kind: holdfast.PartTicket, Name: "Stalls, Pupil", Count: 28,
+				Taxed: holdfast.Taxed{TaxBps: 700, GrossMinor: 33600, TaxMinor: 2198}},
+			{Kind: holdfast.PartOrderFee, Taxed: holdfast.Taxed{TaxBps: 1900, GrossMinor: 400, TaxMinor: 64}},
+		}}
+	school := person.Billing{Name: "Hill School", Address: "1 Hill Road, Portside", TaxID: "GB987654321"}
+	return r, person.Person{Name: "Steffi Meier", Billing: school}
+}
+
+func TestTheWordsOfDocuments(t *testing.T) {
+	r, buyer := invoice()
+	en := locale.English
+	credit := func(minor int64) holdfast.ReceiptLine {
+		return holdfast.ReceiptLine{Kind: holdfast.PartCredit, Taxed: holdfast.Taxed{GrossMinor: minor}}
+	}
+	withoutBank := r
+	withoutBank.PayTo = ""
+	for want, got := range map[string]any{
+		"Invoice 1":          Heading(holdfast.LedgerSale, "1", IsInvoice(holdfast.SoldByInvoice, person.Person{}), en),
+		"Invoice 2":          Heading(holdfast.LedgerSale, "2", IsInvoice(holdfast.SoldByPayment, buyer), en),
+		"Receipt 3":          Heading(holdfast.LedgerSale, "3", IsInvoice(holdfast.SoldForCash, person.Person{Name: "Ann"}), en),
+		"Credit note 4":      Heading(holdfast.LedgerRefund, "4", true, en),
+		"Already given back": LineText(credit(1), en),
+		"Price reduction":    LineText(credit(-1), en),
+		"receipt":            Kind(&r),
+		// The day is the venue's: in UTC it is still the 29th.
+		"[Please pay €1.00 by 30 January 2027, and give the reference E7-000012.]": Demand(&withoutBank,
+			holdfast.Money{AmountMinor: 100, Currency: "eur"}, en),
+	} {
+		if fmt.Sprint(got) != want {
+			t.Errorf("got %v, want %s", got, want)
+		}
+	}
+	r.SellerName = "みどり劇場"
+	if file, err := PDF([]holdfast.Receipt{r}, "", buyer, en); err != nil || len(file.Missing) != 5 {
+		t.Errorf("missing: %q, %v", file.Missing, err)
+	}
+}
+
+func TestOtherProgramsReadAnInvoice(t *testing.T) {
+	if !*readers {
+		t.Skip("needs -readers")
+	}
+	open, school := invoice()
+	online := open
+	online.SaleKind = holdfast.SoldByPayment
+	online.Due = time.Time{}
+	online.PayTo = ""
+	credit := online
+	credit.Kind = holdfast.LedgerRefund
+	credit.Corrects = "E7-000003"
+	credit.Test = true
+	credit.Lines = credit.Lines[:1]
+	for name, c := range map[string]struct {
+		document   holdfast.Receipt
+		buyer      person.Person
+		has, lacks []string
+	}{
+		"open": {open, school, []string{"Stadttheater GmbH Theaterplatz 1, 12345 Neustadt Tax ID: DE123456789 Billed to " +
+			"Hill School 1 Hill Road, Portside Tax ID: GB987654321 Invoice E7-000012", "Due on 30 January 2027",
+			"Date of the event Friday, 12 March 2027, 19:30", "Please pay €340.00 by 30 January 2027", "Pay to: IBAN DE02",
+			"28 × Stalls, Pupil 7% €314.02 €21.98 €336.00 Fees 19% €3.36 €0.64 €4.00 Total €317.38 €22.62 €340.00 By tax rate"},
+			[]string{"Steffi", "is paid", "test mode", "Corrects"}},
+		"named":   {open, person.Person{Name: school.Name}, []string{"Billed to Steffi Meier Invoice"}, nil},
+		"paid":    {online, school, []string{"Invoice E7", "This invoice is paid."}, []string{"Please pay", "Due on"}},
+		"receipt": {online, person.Person{Name: school.Name}, []string{"Receipt E7"}, []string{"Billed", "Steffi", "is paid"}},
+		"credit": {credit, school, []string{"Hill School", "Credit note E7-000012", "test mode", "Corrects Invoice E7-000003",
+			"Reason Refund"}, []string{"is paid", "By tax rate"}},
+	} {
+		file, err := PDF([]holdfast.Receipt{c.document}, "", c.buyer, locale.English)
+		path := filepath.Join(cmp.Or(*keep, t.TempDir()), name+".pdf")
+		if err = cmp.Or(err, os.WriteFile(path, file.Content, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		out, err := exec.Command("pdftotext", "-layout", path, "-").Output()
+		text := strings.Join(strings.Fields(string(out)), " ")
+		for _, part := range slices.Concat(c.has, c.lacks) {
+			if want := slices.Contains(c.has, part); err != nil || strings.Contains(text, part) != want {
+				t.Errorf("%s: %q should be there: %t; %v\n%s", name, part, want, err, text)
+			}
+		}
 	}
 }

@@ -1,5 +1,5 @@
-// Package receipt shows receipts and credit notes: their words, and their PDF. It uses only what the shard has put into
-// a holdfast.Receipt, so a document reads the same whatever has changed since it was issued.
+// Package receipt shows receipts and credit notes: their words, and their PDF. Apart from the addressee, it uses only
+// what the shard has put into a holdfast.Receipt, so a document reads the same whatever has changed since.
 package receipt
 
 import (
@@ -9,14 +9,36 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
-// Heading returns what the document of a kind of ledger entry is called, with its number.
-func Heading(kind holdfast.LedgerEntryKind, number string, l *locale.Locale) string {
-	if kind == holdfast.LedgerSale {
-		return l.Text("Receipt {number}", "number", number)
+// Heading returns what the document of a kind of ledger entry is called, with its number. isInvoice is that of its order.
+func Heading(kind holdfast.LedgerEntryKind, number string, isInvoice bool, l *locale.Locale) string {
+	switch {
+	case kind != holdfast.LedgerSale:
+		return l.Text("Credit note {number}", "number", number)
+	case isInvoice:
+		return l.Text("Invoice {number}", "number", number)
 	}
-	return l.Text("Credit note {number}", "number", number)
+	return l.Text("Receipt {number}", "number", number)
+}
+
+// IsInvoice reports whether the receipt of a sale is called an invoice.
+func IsInvoice(by holdfast.SaleKind, buyer person.Person) bool {
+	return by == holdfast.SoldByInvoice || buyer.Billing != person.Billing{}
+}
+
+// DueAt returns when an invoice is due, in the venue's time zone. r.Due must be set.
+func DueAt(r *holdfast.Receipt) time.Time { return timezone.In(r.Due.UnixMilli(), r.TimeZone) }
+
+// Demand returns the sentences that ask for the payment of an invoice. r.Due must be set.
+func Demand(r *holdfast.Receipt, due holdfast.Money, l *locale.Locale) []string {
+	sentences := []string{l.Text("Please pay {amount} by {day}, and give the reference {number}.",
+		"amount", l.Money(due), "day", l.Day(DueAt(r)), "number", r.Number)}
+	if r.PayTo != "" {
+		sentences = append(sentences, l.Text("Pay to: {value}", "value", r.PayTo))
+	}
+	return sentences
 }
 
 // Kind returns "receipt" or "credit_note", for programs.

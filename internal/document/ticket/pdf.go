@@ -1,17 +1,24 @@
 package ticket
 
 import (
+	"cmp"
 	"image/color"
 	"log/slog"
 	"net/http"
+	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/pdf"
+	"github.com/holdfast-db/holdfast/internal/document/receipt"
+	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 // PDFType is the media type of a PDF.
@@ -26,7 +33,9 @@ var ErrNoneValid = apierror.New(http.StatusConflict, "no_valid_ticket",
 type Printer struct {
 	Log *slog.Logger // nil means no logs
 
-	incomplete atomic.Uint64
+	incomplete  atomic.Uint64
+	limitImages sync.Once
+	images      cache.Cache[string, *pdf.Image] // by the hash of their file; nil if it cannot be decoded
 }
 
 // Incomplete returns the number of PDFs so far in which a character is drawn as a box.
@@ -35,31 +44,85 @@ func (p *Printer) Incomplete() uint64 { return p.incomplete.Load() }
 // FileName returns the name of the PDF, which has only letters, digits, a hyphen and a dot.
 func (s Set) FileName() string { return "tickets-" + s.Code.String() + ".pdf" }
 
-// PDF returns a file with one A4 page for each usable ticket, or ErrNoneValid. The same tickets give the same bytes.
-func (p *Printer) PDF(set Set, l *locale.Locale) ([]byte, error) {
+// Paper is what tickets are printed on.
+type Paper string
+
+// The kinds of paper.
+const (
+	A4    Paper = "a4"    // in the organizer's look; it also fits on Letter paper
+	Stock Paper = "stock" // 5.5 by 2 inches in pure black, for a thermal printer
+)
+
+// ParsePaper returns A4 for an empty name, and an error about the field "paper" for an unknown one.
+func ParsePaper(name string) (Paper, error) {
+	paper := cmp.Or(Paper(name), A4)
+	if paper != A4 && paper != Stock {
+		return "", apierror.Invalid("paper", "give %s or %s", A4, Stock)
+	}
+	return paper, nil
+}
+
+// PDF returns a file with one page for each usable ticket, or ErrNoneValid. The same tickets give the same bytes.
+func (p *Printer) PDF(set Set, paper Paper, l *locale.Locale) ([]byte, error) {
 	tickets := set.Usable()
 	if len(tickets) == 0 {
 		return nil, ErrNoneValid
 	}
-	d := pdf.New()
+	s := sheet{Set: set, l: l}
+	draw := s.drawStock
+	if paper == Stock {
+		s.Document = pdf.New(stockWidth, stockHeight)
+	} else {
+		s.Document = pdf.New(pdf.PageWidth, pdf.PageHeight)
+		s.logo = p.logo(set.Brand)
+		needsRoom := slices.ContainsFunc(tickets, func(t Printable) bool { return len(t.Answers) > 1 })
+		if !needsRoom {
+			s.banner = p.banner(set)
+		}
+		draw = s.drawA4
+	}
 	for _, t := range tickets {
-		if err := drawPage(d, set.Spec, t, l); err != nil {
+		if err := draw(t); err != nil {
 			return nil, err
 		}
-		d.EndPage()
+		s.EndPage()
 	}
-	file, missing := d.Finish(eventinfo.Title(set.Spec)+" · "+set.Code.String(), l.Tag)
-	if len(missing) > 0 {
-		p.incomplete.Add(1)
-		if p.Log != nil { // the characters themselves may spell a name
-			p.Log.Warn("the font lacks characters of a ticket, so its PDF shows boxes for them; the ticket is valid",
-				"order", set.Order.String(), "characters", len(missing))
-		}
-	}
+	file, missing := s.Finish(eventinfo.Title(set.Spec)+" · "+set.Code.String(), l.Tag)
+	p.report(set.Order, missing)
 	return file, nil
 }
 
-// The layout, in points. The ticket also fits on Letter paper.
+// Receipts is receipt.PDF, with a report of the characters that cannot be printed.
+func (p *Printer) Receipts(
+	all []holdfast.Receipt, number string, buyer person.Person, l *locale.Locale,
+) (receipt.File, error) {
+	file, err := receipt.PDF(all, number, buyer, l)
+	if err == nil {
+		p.report(all[0].Order, file.Missing)
+	}
+	return file, err
+}
+
+func (p *Printer) report(order holdfast.OrderID, missing []rune) {
+	if len(missing) == 0 {
+		return
+	}
+	p.incomplete.Add(1)
+	if p.Log != nil { // the characters themselves may spell a name
+		p.Log.Warn("the font lacks characters of a ticket or a receipt, so its PDF shows boxes for them; it is valid",
+			"order", order.String(), "characters", len(missing))
+	}
+}
+
+// A sheet draws the tickets of a set.
+type sheet struct {
+	*pdf.Document
+	Set
+	l            *locale.Locale
+	logo, banner *pdf.Image // each may be nil
+}
+
+// The layout on A4, in points.
 const (
 	margin    = 48
 	padding   = 24
@@ -72,7 +135,12 @@ const (
 	factsWidth = width - codeSide - padding
 	gap        = 12
 	// answersEnd is the height below which no further answer is printed.
-	answersEnd = 640
+	answersEnd = 690
+
+	headHeight   = 56
+	logoHeight   = 32
+	logoWidthMax = 180
+	bannerHeight = 110
 )
 
 var (
@@ -80,20 +148,57 @@ var (
 	muted  = color.RGBA{R: 0x4d, G: 0x51, B: 0x5b}
 	border = color.RGBA{R: 0x82, G: 0x86, B: 0x8f}
 
+	testGround = color.RGBA{R: 0xff, G: 0xd8, B: 0x66}
+
 	noteStyle = pdf.Style{Size: 9, Colour: muted, Lines: 2}
 )
 
-func drawPage(d *pdf.Document, spec *eventspec.Spec, t Printable, l *locale.Locale) error {
+func rgba(c brand.Colour) color.RGBA { return color.RGBA{R: c[0], G: c[1], B: c[2], A: 0xff} }
+
+// drawHead draws the organizer's logo and name and the event's picture, and returns the y below them.
+func (s *sheet) drawHead() (y float64) {
+	const top = margin + 8 // below the bar in the organizer's colour
+	name := pdf.Style{Size: 13, Bold: true, Colour: ink}
+	x := float64(left)
+	if s.logo != nil {
+		shape := float64(s.logo.Size.X) / float64(s.logo.Size.Y)
+		height := min(logoHeight, logoWidthMax/shape)
+		s.Image(x, top+(headHeight-height)/2, height*shape, height, s.logo)
+		x += height*shape + gap
+		name.Right = true
+	}
+	s.Text(x, top+headHeight/2-9, left+width-x, name, s.Organizer(s.l))
+	y = top + headHeight
+	if s.banner != nil {
+		s.Image(margin, y, cardWidth, bannerHeight, s.banner)
+		y += bannerHeight + padding - 4
+	}
+	if s.IsTest() {
+		s.Fill(left, y, width, 24, testGround)
+		s.Text(left, y+4.5, width, pdf.Style{Size: 11, Bold: true, Colour: ink, Centred: true}, testText(s.l))
+		y += 24 + gap
+	}
+	return y
+}
+
+func testText(l *locale.Locale) string { return l.Text("TEST: from a shop in test mode") }
+
+func (s *sheet) drawA4(t Printable) error {
+	d := s.Document
+	spec := s.Spec
+	l := s.l
+	palette := s.Brand.Look(l).Palette(false)
 	code, err := encode(t.Code)
 	if err != nil {
 		return err
 	}
 	details := &spec.Details
 	plain := pdf.Style{Size: 11, Colour: muted, Lines: 2}
-	y := d.Text(left, margin+padding+4, width, pdf.Style{Size: 22, Bold: true, Colour: ink, Lines: 2},
+	y := d.Text(left, s.drawHead(), width, pdf.Style{Size: 22, Bold: true, Colour: ink, Lines: 3},
 		eventinfo.Title(spec))
 	y = d.Text(left, y, width, plain, strings.Join(details.Performers, ", "))
-	y = d.Text(left, y+gap, width, pdf.Style{Size: 14, Bold: true, Colour: ink, Lines: 2}, eventinfo.When(spec, l))
+	y = d.Text(left, y+gap, width, pdf.Style{Size: 14, Bold: true, Colour: rgba(palette.Accent), Lines: 2},
+		eventinfo.When(spec, l))
 	if doors := eventinfo.TimeOfDay(details.Doors, spec, l); doors != "" {
 		y = d.Text(left, y+2, width, plain, l.Text("Doors open at {value}", "value", doors))
 	}
@@ -124,7 +229,7 @@ func drawPage(d *pdf.Document, spec *eventspec.Spec, t Printable, l *locale.Loca
 
 	y = max(y-gap, below) + padding - 4
 	d.Frame(margin, margin, cardWidth, y-margin, border)
-	d.Fill(margin-0.5, margin-0.5, cardWidth+1, 8, ink)
+	d.Fill(margin-0.5, margin-0.5, cardWidth+1, 8, rgba(palette.Brand))
 	y = d.Text(left, y+gap, width, noteStyle,
 		l.Text("Show this code on paper or on your phone. It works once, so do not share it or post it online."))
 	if contact := strings.Trim(details.Contact.Name+", "+details.Contact.Mail, ", "); contact != "" {
@@ -144,30 +249,4 @@ func drawFields(d *pdf.Document, y float64, value pdf.Style, fields []Field) (ne
 		next = max(next, d.Text(x, d.Text(x, y, column-gap, noteStyle, f.Label), column-gap, value, f.Value)+gap)
 	}
 	return next
-}
-
-// Unprintable returns the characters in an event's own texts that a PDF shows as boxes, each once.
-func Unprintable(spec *eventspec.Spec) []rune {
-	d := &spec.Details
-	texts := append(
-		[]string{eventinfo.Title(spec), eventinfo.Where(spec), d.Contact.Name, d.Contact.Mail},
-		d.Performers...)
-	for _, section := range spec.Sections {
-		texts = append(texts, section.Name)
-		for _, row := range section.Rows {
-			texts = append(texts, row.Label)
-			for _, seat := range row.SeatList() {
-				texts = append(texts, seat.Label)
-			}
-		}
-	}
-	for _, t := range spec.Prices.Types {
-		texts = append(texts, t.Name)
-	}
-	for _, q := range spec.Questions {
-		if q.PerTicket && q.Kind != eventspec.AskConsent {
-			texts = append(append(texts, q.Label), q.Choices...)
-		}
-	}
-	return pdf.Missing(strings.Join(texts, ""))
 }

@@ -2,22 +2,29 @@ package ticket_test
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"errors"
 	"flag"
 	"fmt"
+	"image"
+	"image/color"
+	"image/png"
 	"log/slog"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -99,27 +106,27 @@ func TestPDFHasAPageForEachValidTicketAndIsAlwaysTheSame(t *testing.T) {
 	o := order(3)
 	o.Tickets[1].Status = holdfast.TicketRefunded
 	var printer ticket.Printer
-	first, err := printer.PDF(setOf(t, o, ticket.Holder{}), locale.English)
+	first, err := printer.PDF(setOf(t, o, ticket.Holder{}), ticket.A4, locale.English)
 	if err != nil || !bytes.Contains(first, []byte("/Count 2")) {
 		t.Fatalf("%v: %d bytes", err, len(first))
 	}
 	for _, name := range names { // these fill the caches
-		_, err := printer.PDF(setOf(t, o, ticket.Holder{Person: person.Person{Name: name}}), locale.English)
+		_, err := printer.PDF(setOf(t, o, ticket.Holder{Person: person.Person{Name: name}}), ticket.A4, locale.English)
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	if again, _ := printer.PDF(setOf(t, o, ticket.Holder{}), locale.English); !bytes.Equal(first, again) {
+	if again, _ := printer.PDF(setOf(t, o, ticket.Holder{}), ticket.A4, locale.English); !bytes.Equal(first, again) {
 		t.Error("the same tickets gave other bytes")
 	}
 	if printer.Incomplete() != 0 {
 		t.Errorf("%d of the names lack glyphs", printer.Incomplete())
 	}
-	if _, err := printer.PDF(setOf(t, o, ticket.Holder{Only: 2}), locale.English); !errors.Is(err,
+	if _, err := printer.PDF(setOf(t, o, ticket.Holder{Only: 2}), ticket.A4, locale.English); !errors.Is(err,
 		ticket.ErrNoneValid) {
 		t.Errorf("a refunded ticket: %v", err)
 	}
-	largest, _ := printer.PDF(setOf(t, order(holdfast.UnitsPerHoldMax), ticket.Holder{}), locale.English)
+	largest, _ := printer.PDF(setOf(t, order(holdfast.UnitsPerHoldMax), ticket.Holder{}), ticket.A4, locale.English)
 	if len(first) > 50_000 || len(largest) > 400_000 {
 		t.Errorf("too large for a mail: %d bytes for two tickets, %d for the largest order", len(first), len(largest))
 	}
@@ -129,7 +136,7 @@ func TestMissingGlyphsAreReportedWithoutTheName(t *testing.T) {
 	var log bytes.Buffer
 	printer := ticket.Printer{Log: slog.New(slog.NewTextHandler(&log, nil))}
 	o := order(2)
-	_, err := printer.PDF(setOf(t, o, ticket.Holder{Person: person.Person{Name: "Taro 山田"}}), locale.English)
+	_, err := printer.PDF(setOf(t, o, ticket.Holder{Person: person.Person{Name: "Taro 山田"}}), ticket.A4, locale.English)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -137,13 +144,65 @@ func TestMissingGlyphsAreReportedWithoutTheName(t *testing.T) {
 		strings.Contains(text, "Taro") || strings.Contains(text, "山") {
 		t.Errorf("%d: %s", printer.Incomplete(), text)
 	}
-	if missing := ticket.Unprintable(o.Spec); missing != nil {
-		t.Errorf("%q", missing)
+}
+
+// inOwnLook gives a set an organizer with a colour and a logo, and a picture. reads counts the reads of the picture.
+func inOwnLook(t *testing.T, set *ticket.Set) (reads *int) {
+	encode := func(width, height int, at func(x, y int) color.Color) []byte {
+		picture := image.NewNRGBA(image.Rect(0, 0, width, height))
+		for i := range width * height {
+			picture.Set(i%width, i/width, at(i%width, i/width))
+		}
+		var file bytes.Buffer
+		if err := png.Encode(&file, picture); err != nil {
+			t.Fatal(err)
+		}
+		return file.Bytes()
 	}
-	o.Spec.Title = "Noh 能"
-	o.Spec.Sections = []eventspec.Section{{Name: "能楽"}}
-	if missing := string(ticket.Unprintable(o.Spec)); missing != "能楽" {
-		t.Errorf("%q", missing)
+	logo := encode(180, 90, func(x, y int) color.Color {
+		if (x%90-45)*(x%90-45)+(y-45)*(y-45) < 40*40 {
+			return color.NRGBA{R: 0xb0, G: 0x20, B: 0x30, A: 0xff}
+		}
+		return color.Transparent
+	})
+	picture := encode(800, 450, func(x, y int) color.Color { return color.NRGBA{R: uint8(x / 4), G: uint8(y / 3), B: 140, A: 0xff} })
+	profile := organization.Profile{Name: "Harbour Live", Colour: "#b02030",
+		Logo: organization.Logo{Hash: "1", Width: 180, Height: 90}}
+	set.Brand = brand.New(brand.Theme{}, organization.Public{Organization: "harbour", Profile: profile, Logo: logo})
+	set.Spec.Details.Picture = eventspec.Picture{Hash: sha256.Sum256(picture), Width: 800, Height: 450}
+	set.Spec.PaymentRules.Mode = holdfast.ModeTest
+	reads = new(int)
+	set.Picture = func() ([]byte, error) {
+		*reads++
+		return picture, nil
+	}
+	return reads
+}
+
+func TestLogoAndPictureArePreparedOnceAndAreNotNeeded(t *testing.T) {
+	set := setOf(t, order(3), ticket.Holder{})
+	reads := inOwnLook(t, &set)
+	images := func(printer *ticket.Printer, paper ticket.Paper) int {
+		file, err := printer.PDF(set, paper, locale.English)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return bytes.Count(file, []byte("/Subtype/Image"))
+	}
+	var printer ticket.Printer
+	got := fmt.Sprint(images(&printer, ticket.A4), images(&printer, ticket.A4), images(&printer, ticket.Stock), *reads)
+	if got != "2 2 0 1" {
+		t.Errorf("images on A4, again, on stock, and reads of the picture: %s", got)
+	}
+	answered := set
+	answered.Tickets = slices.Clone(set.Tickets)
+	answered.Tickets[1].Answers = make([]ticket.Field, 2)
+	if file, _ := printer.PDF(answered, ticket.A4, locale.English); bytes.Contains(file, []byte("DCTDecode")) {
+		t.Error("the picture takes the room of the answers")
+	}
+	set.Picture = func() ([]byte, error) { return nil, holdfast.Unavailable }
+	if got := images(new(ticket.Printer), ticket.A4); got != 1 {
+		t.Errorf("%d images without the picture", got)
 	}
 }
 
@@ -180,16 +239,35 @@ func TestOtherProgramsReadThePDF(t *testing.T) {
 		}
 		set.Tickets[0].Answers = append(set.Tickets[0].Answers, ticket.Field{Label: "Letters", Value: string(letters)})
 	}
-	file, err := new(ticket.Printer).PDF(set, locale.English)
-	if err == nil {
-		err = os.WriteFile(filepath.Join(folder, "tickets.pdf"), file, 0o600)
+	inOwnLook(t, &set)
+	for name, paper := range map[string]ticket.Paper{"tickets.pdf": ticket.A4, "stock.pdf": ticket.Stock} {
+		file, err := new(ticket.Printer).PDF(set, paper, locale.English)
+		if err == nil {
+			err = os.WriteFile(filepath.Join(folder, name), file, 0o600)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		text := run("pdftotext", "-l", "1", name, "-")
+		for _, want := range []string{"TEST", "Harbour Live", "Harbour Arena", "Stalls"} {
+			if !strings.Contains(text, want) {
+				t.Errorf("%s lacks %s:\n%s", name, want, text)
+			}
+		}
 	}
-	if err != nil {
-		t.Fatal(err)
+	// Stock has the size of 5.5 by 2 inches, and nothing that a driver would dither.
+	grey := run("pdftoppm", "-r", "203", "-gray", "-aa", "no", "-aaVector", "no", "-l", "1", "stock.pdf")
+	pixels, ok := strings.CutPrefix(grey, "P5\n1117 406\n255\n")
+	if others := len(pixels) - strings.Count(pixels, "\x00") - strings.Count(pixels, "\xff"); !ok || others > 0 {
+		t.Errorf("stock begins with %q, and has %d grey pixels", grey[:16], others)
 	}
 	// 203 dpi in black and white is a thermal printer, and 96 dpi a screen.
-	for name, options := range map[string]string{"thermal": "-r 203 -mono -H 1400", "screen": "-r 96 -gray", "laser": "-r 300 -gray -l 1 -H 1800"} {
-		run(strings.Fields("pdftoppm " + options + " tickets.pdf " + name)...)
+	for name, options := range map[string]string{
+		"thermal": "-r 203 -mono stock.pdf",
+		"screen":  "-r 96 -gray tickets.pdf",
+		"laser":   "-r 300 -gray -l 1 tickets.pdf",
+	} {
+		run(strings.Fields("pdftoppm " + options + " " + name)...)
 		pages, _ := filepath.Glob(filepath.Join(folder, name+"-*"))
 		if len(pages) != len(names) && name != "laser" || len(pages) == 0 {
 			t.Errorf("%s: %d pages", name, len(pages))
@@ -216,7 +294,7 @@ func BenchmarkPDFOfTwoTickets(b *testing.B) {
 	set := setOf(b, order(2), ticket.Holder{Person: person.Person{Name: names[0]}})
 	var printer ticket.Printer
 	for b.Loop() {
-		file, _ := printer.PDF(set, locale.English)
+		file, _ := printer.PDF(set, ticket.A4, locale.English)
 		b.ReportMetric(float64(len(file)), "bytes")
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
@@ -30,7 +31,17 @@ type Set struct {
 	Order   holdfast.OrderID
 	Code    holdfast.OrderCode
 	Tickets []Printable // in the order of their seats
+
+	// For leaves these empty, which gives the default look without a picture.
+	Brand   *brand.Brand
+	Picture func() ([]byte, error) // reads the event's picture; called only if the printer does not have it
 }
+
+// Organizer returns the name under which the organizer is shown.
+func (s Set) Organizer(l *locale.Locale) string { return s.Brand.Organizer(l, s.Spec) }
+
+// IsTest reports whether the tickets come from a shop in test mode.
+func (s Set) IsTest() bool { return s.Spec.PaymentRules.Mode == holdfast.ModeTest }
 
 // Printable is a ticket with everything that is printed on it.
 type Printable struct {

@@ -21,12 +21,13 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/smallstep/pkcs7"
 	"software.sslmate.com/src/go-pkcs12"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
@@ -115,12 +116,15 @@ func appleFields(fields ...ticket.Field) []object {
 	return list
 }
 
+func appleColour(c brand.Colour) string { return fmt.Sprintf("rgb(%d, %d, %d)", c[0], c[1], c[2]) }
+
 func (a *appleIssuer) describe(set ticket.Set, t ticket.Printable, l *locale.Locale) object {
 	spec := set.Spec
 	details := &set.Spec.Details
 	title := eventinfo.Title(set.Spec)
 	field := func(key, label, value string) ticket.Field { return ticket.Field{Key: key, Label: label, Value: value} }
 	front := []ticket.Field{field("date", l.Text("Date"), eventinfo.When(spec, l))}
+	palette := set.Brand.Look(l).Palette(false)
 	back := t.HolderFields(l)
 	if t.Holder != "" {
 		front = append(front, back[0])
@@ -133,12 +137,12 @@ func (a *appleIssuer) describe(set ticket.Set, t ticket.Printable, l *locale.Loc
 		// The serial number has no version, so the pass for a new seat or date replaces the old one on the phone.
 		"serialNumber":       holdfast.TicketID{Order: set.Order, Number: t.Number}.String(),
 		"groupingIdentifier": set.Order.Event().String(),
-		"organizationName":   organizer(set),
-		"logoText":           organizer(set),
+		"organizationName":   organizer(set, l),
+		"logoText":           organizer(set, l),
 		"description":        title,
-		"backgroundColor":    "rgb(26, 28, 34)",
-		"foregroundColor":    "rgb(255, 255, 255)",
-		"labelColor":         "rgb(163, 182, 255)",
+		"backgroundColor":    appleColour(palette.Brand),
+		"foregroundColor":    appleColour(palette.OnBrand),
+		"labelColor":         appleColour(palette.OnBrand),
 		"barcodes": []object{
 			{"format": "PKBarcodeFormatQR", "message": t.Code, "messageEncoding": "iso-8859-1", "altText": t.Name},
 		},
@@ -156,14 +160,17 @@ func (a *appleIssuer) describe(set ticket.Set, t ticket.Printable, l *locale.Loc
 			}, back, t.Answers)...),
 		},
 	}
-	if details.Starts.IsSet() { // shows the pass on the lock screen
-		pass["relevantDate"] = eventinfo.VenueTime(details.Starts, spec.TimeZone.Name).Format(time.RFC3339)
+	if details.Starts.IsSet() { // these show the pass on the lock screen; iOS before 18 reads only the first
+		pass["relevantDate"] = venueTime(details.Starts, spec)
+		pass["relevantDates"] = []object{{
+			"startDate": venueTime(cmp.Or(details.Doors, details.Starts), spec),
+			"endDate":   venueTime(eventspec.LocalTime{UnixMs: spec.EndMs()}, spec),
+		}}
+	}
+	if spec.EndMs() != 0 {
+		pass["expirationDate"] = validUntil(spec)
 	}
 	return pass
-}
-
-func organizer(set ticket.Set) string {
-	return cmp.Or(set.Spec.Details.Contact.Name, set.Spec.Organization, eventinfo.Title(set.Spec))
 }
 
 func (a *appleIssuer) pass(set ticket.Set, t ticket.Printable, l *locale.Locale) (_ []byte, err error) {

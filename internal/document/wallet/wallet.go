@@ -1,8 +1,10 @@
 // Package wallet makes passes for Apple Wallet and Google Wallet. A pass is a copy of a ticket, signed with a key that
-// Apple or Google gave to the organizer. Nothing here calls them, so a saved pass is never updated.
+// Apple or Google gave to the organizer. A saved pass is never updated.
 package wallet
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +12,8 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
@@ -41,6 +45,7 @@ type AppleSettings struct {
 type GoogleSettings struct {
 	IssuerID string `yaml:"issuer_id"`
 	KeyFile  string `yaml:"key_file"` // the JSON key of a service account
+	APIURL   string `yaml:"api_url"`  // empty means Google's own
 }
 
 // Keys has the keys of all organizations. A nil *Keys has none. It is safe for concurrent use, and prints no key.
@@ -75,7 +80,7 @@ func Read(settings []Settings) (*Keys, error) {
 			keys.apple, err = readApple(s.Apple.CertificateFile, s.Apple.PasswordFile, s.Apple.IntermediateFile)
 		}
 		if err == nil && s.Google != nil {
-			keys.google, err = readGoogle(s.Google.IssuerID, s.Google.KeyFile)
+			keys.google, err = readGoogle(s.Google)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("wallets[%d].%w", i, err)
@@ -129,6 +134,15 @@ func (k *Keys) Expiry() (first time.Time) {
 var ErrNotOffered = apierror.New(http.StatusNotFound, "not_found", "this event has no passes for that wallet").
 	WithSubcode("wallet_not_offered")
 
+// Prepare stores a set's event with Google, if that is the wallet, and unless it was done before. That takes up to
+// googleTimeout. After an error, Pass still works, but must shorten the event's texts.
+func (k *Keys) Prepare(ctx context.Context, wallet string, set ticket.Set, l *locale.Locale, now time.Time) error {
+	if g := k.of(set.Spec.Organization, now).google; wallet == Google && g != nil {
+		return g.createClass(ctx, set, l)
+	}
+	return nil
+}
+
 // Pass returns a usable ticket of the set for a wallet: for Apple a file of type AppleType, and for Google the URL that
 // saves it.
 func (k *Keys) Pass(
@@ -141,4 +155,19 @@ func (k *Keys) Pass(
 		return keys.google.link(set, t, l, now)
 	}
 	return nil, ErrNotOffered
+}
+
+// organizer returns the name that a pass must have.
+func organizer(set ticket.Set, l *locale.Locale) string {
+	return cmp.Or(set.Organizer(l), eventinfo.Title(set.Spec))
+}
+
+func venueTime(t eventspec.LocalTime, spec *eventspec.Spec) string {
+	return eventinfo.VenueTime(t, spec.TimeZone.Name).Format(time.RFC3339)
+}
+
+// validUntil returns when wallets file a pass away. That is some hours after the event's end, because events overrun.
+func validUntil(spec *eventspec.Spec) string {
+	const grace = 6 * time.Hour
+	return venueTime(eventspec.LocalTime{UnixMs: spec.EndMs() + grace.Milliseconds()}, spec)
 }

@@ -4,11 +4,15 @@ import (
 	"archive/zip"
 	"bytes"
 	"crypto/sha1"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"io/fs"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -22,10 +26,12 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/document/wallet"
 	"github.com/holdfast-db/holdfast/internal/document/wallet/wallettest"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
 
 var readers = flag.Bool("readers", false, "also verify the passes with openssl")
@@ -162,6 +168,81 @@ func TestGoogleLinkIsSignedAndShort(t *testing.T) {
 	one.Holder = long
 	one.PriceType = long
 	wantText(t, payload(), "ЖЖЖЖ…")
+}
+
+func TestPassesNameTheOrganizerAndLastUntilTheEnd(t *testing.T) {
+	settings, _ := wallettest.Settings(t, "acme")
+	keys, err := wallet.Read([]wallet.Settings{settings})
+	must(t, err)
+	set, one := sample("acme")
+	set.Spec.Details.Ends = eventspec.LocalTime{UnixMs: 1_805_061_600_000, Local: "2027-03-14 23:00"}
+	set.Brand = brand.New(brand.Theme{}, organization.Public{Profile: organization.Profile{Name: "City Theatre", Colour: "#102030"}})
+	pass, err := keys.Pass(wallet.Apple, set, one, locale.English, time.Now())
+	must(t, err)
+	wantText(t, unzip(t, pass)["pass.json"], `"organizationName":"City Theatre"`, `"endDate":"2027-03-14T23:00:00+01:00"`,
+		`"expirationDate":"2027-03-15T05:00:00+01:00"`, "rgb(16, 32, 48)")
+	wantText(t, googleClaims(t, keys, set, one), `"issuerName":"City Theatre"`, `"end":"2027-03-14T23:00:00+01:00"`)
+}
+
+// googleClaims returns the JSON in a link to Google Wallet.
+func googleClaims(t *testing.T, keys *wallet.Keys, set ticket.Set, one ticket.Printable) []byte {
+	link, err := keys.Pass(wallet.Google, set, one, locale.English, time.Now())
+	must(t, err)
+	parts := strings.Split(string(link), ".")
+	claims, err := base64.RawURLEncoding.DecodeString(parts[len(parts)-2])
+	must(t, err)
+	return claims
+}
+
+func TestGoogleGetsTheWholeEventThroughItsAPI(t *testing.T) {
+	var classes [][]byte
+	status := http.StatusOK
+	google := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/token" {
+			claims := jwt.MapClaims{}
+			_, err := jwt.ParseWithClaims(r.FormValue("assertion"), claims,
+				func(*jwt.Token) (any, error) { return wallettest.Key().Public(), nil })
+			if err == nil && claims["scope"] == "https://www.googleapis.com/auth/wallet_object.issuer" {
+				_, _ = io.WriteString(w, `{"access_token": "sesame", "token_type": "Bearer", "expires_in": 3600}`)
+			}
+			return
+		}
+		if r.URL.Path != "/walletobjects/v1/eventTicketClass" || r.Header.Get("Authorization") != "Bearer sesame" {
+			t.Errorf("a request for %s", r.URL)
+		}
+		class, _ := io.ReadAll(r.Body)
+		classes = append(classes, class)
+		w.WriteHeader(status)
+	}))
+	defer google.Close()
+	settings, _ := wallettest.Settings(t, "acme")
+	settings.Google.APIURL = google.URL
+	account, err := os.ReadFile(settings.Google.KeyFile)
+	must(t, err)
+	account = fmt.Appendf(nil, `{"token_uri": %q, %s`, google.URL+"/token", account[1:])
+	must(t, os.WriteFile(settings.Google.KeyFile, account, 0o600))
+	keys, err := wallet.Read([]wallet.Settings{settings})
+	must(t, err)
+
+	set, one := sample("acme")
+	long := strings.Repeat("Ж", 140)
+	set.Spec.Details.Venue.Name = long
+	for i, answer := range []int{http.StatusOK, http.StatusConflict, http.StatusForbidden} {
+		status = answer
+		set.Spec.Title = fmt.Sprint(long, i)
+		first := keys.Prepare(t.Context(), wallet.Google, set, locale.English, time.Now())
+		must(t, keys.Prepare(t.Context(), wallet.Google, set, locale.English, time.Now()))
+		claims := googleClaims(t, keys, set, one)
+		refused := answer == http.StatusForbidden
+		if len(classes) != i+1 || (first != nil) != refused || bytes.Contains(claims, []byte("eventTicketClasses")) != refused {
+			t.Fatalf("after %d: %d classes, %v\n%s", answer, len(classes), first, claims)
+		}
+		wantText(t, classes[i], `"`+set.Spec.Title+`"`, `"`+long+`"`, "1 Quay Street")
+		if !refused {
+			id := regexp.MustCompile(`"id":("[^"]+")`).FindSubmatch(classes[i])[1]
+			wantText(t, claims, `"classId":`+string(id), "validTimeInterval", "דוד לוי")
+		}
+	}
 }
 
 func TestKeysSignOnlyForTheirOrganization(t *testing.T) {

@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"html/template"
+	"net/http"
 	"net/url"
 	"strings"
 
@@ -21,7 +22,7 @@ func (d *Dashboard) datePage(req *request) error {
 	cancelled := req.Event.Spec.Status == eventspec.StatusCancelled
 	// Auto-refresh only when the page shows no forms, because a reload would discard their input.
 	busy := !p.Done() && (cancelled || req.Event.Spec.Postponed.FromMs != 0 && req.URL.Query().Has("watch"))
-	if busy {
+	if busy && req.Method == http.MethodGet {
 		req.w.Header().Set("Refresh", "2")
 	}
 	return req.render("date", struct {
@@ -30,6 +31,12 @@ func (d *Dashboard) datePage(req *request) error {
 		Finished               int64 // orders that need no further mail or refund
 	}{p, cancelled, busy, req.hasRole(owners) && !cancelled && !busy, max(0, p.Orders-p.Unprocessed-max(p.RefundsPending,
 		p.MailsPending))})
+}
+
+// refuseOnDatePage shows the date page with a refused form as it was sent. Its text may be too long for a redirect.
+func (req *request) refuseOnDatePage(err error) error {
+	req.Notice = req.refusal(err)
+	return req.d.datePage(req)
 }
 
 // A change that mails all buyers takes two steps. Its form leads to a page with the mail and the amounts, and that page
@@ -56,7 +63,7 @@ func announce[In any](req *request, page announcePage, confirmed bool,
 	}
 	switch {
 	case err != nil:
-		return req.redirectWithError("/date?"+string(page.Back()), err)
+		return req.refuseOnDatePage(err)
 	case confirmed:
 		return done()
 	}
@@ -107,8 +114,7 @@ func (d *Dashboard) cancel(req *request) error {
 		Form: req.fields("cancel-text")}
 	confirmed := req.PostForm.Has("confirm")
 	if confirmed && strings.TrimSpace(req.PostFormValue("confirm")) != req.Event.Name {
-		return req.redirectWithError("/date?"+string(page.Back()),
-			apierror.Invalid("confirm", "type %s; nothing was cancelled", req.Event.Name))
+		return req.refuseOnDatePage(apierror.Invalid("confirm", "type %s; nothing was cancelled", req.Event.Name))
 	}
 	return announce(req, page, confirmed, organizer.PreviewCancellation, organizer.CancelEvent, in,
 		func() error { return req.redirectWithSuccess("/date", "The event is cancelled.") })

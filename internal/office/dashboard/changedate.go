@@ -151,7 +151,7 @@ func (p *changeDatePage) render(req *request, marked []holdfast.SeatIndex) error
 			p.Standing = append(p.Standing, s.Name)
 		}
 	}
-	look := p.Date.seatLooks(seats, nil)
+	look := p.Date.seatLooks(seats)
 	p.Map, err = req.newSeatMap(&date.Spec, date.Layout, func(seat holdfast.SeatIndex) seatLook {
 		l := look(seat)
 		l.Marked = !l.Disabled && slices.Contains(marked, seat)

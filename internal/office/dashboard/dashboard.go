@@ -87,6 +87,7 @@ type route struct {
 func (d *Dashboard) routes() []route {
 	return []route{
 		{"GET /static/{file}", nil, d.static},
+		{"GET /static/shop/{file}", nil, d.shopStatic},
 		{"POST /signin", nil, d.mailCode},
 		{"POST /signin/code", nil, d.checkCode},
 		{"GET /signin/{link}", nil, d.checkLink},
@@ -145,6 +146,7 @@ func (d *Dashboard) routes() []route {
 		{"GET /shared/{link}/stream", nil, d.sharedStream},
 
 		{"GET /events/{event}/sell", seatManagers, d.sellPage},
+		{"GET /events/{event}/sell/hall.json", seatManagers, d.hallDocument},
 		{"POST /events/{event}/sell", seatManagers, d.changeBasket},
 		{"POST /events/{event}/sell/complete", seatManagers, d.completeSale},
 		{"GET /events/{event}/sell/takings", organizer.TakingsReaders, d.takingsPage},

@@ -50,6 +50,7 @@ var allowed = map[string]string{
 	"GET /guests":              readGuests,
 
 	"GET /sell":                       "owner box-office",
+	"GET /sell/hall.json":             "owner box-office",
 	"POST /sell":                      "owner box-office",
 	"POST /sell/complete":             "owner box-office",
 	"GET /sell/takings":               "owner box-office auditor",

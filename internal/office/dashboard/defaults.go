@@ -53,6 +53,7 @@ func (d *Dashboard) defaultsPage(req *request) error {
 	update.SellerName = text(stored.SellerName, "seller_name", "Legal name", "")
 	update.SellerAddress = text(stored.SellerAddress, "seller_address", "Postal address", "")
 	update.SellerTaxID = text(stored.SellerTaxID, "seller_tax_id", "VAT or tax number", "")
+	update.SellerPayTo = text(stored.SellerPayTo, "seller_pay_to", "Where invoices are paid", "Such as an IBAN.")
 	update.TaxPercent = number(stored.TaxPercent, "tax_percent", "Tax rate in %", "Enter 0 if you charge no tax.")
 	update.TaxPercentFees = number(stored.TaxPercentFees, "tax_percent_fees", "Other rate for fees", "")
 	update.TaxPercentExtras = number(stored.TaxPercentExtras, "tax_percent_extras", "Other rate for extras", "")

@@ -109,8 +109,8 @@ func TestMistakesAppearTogetherAndNothingIsLost(t *testing.T) {
 	b := newHamlet(t)
 	// The schema finds the first of these, the reader the second, and the spec's validation the others one by one.
 	f := b.form(hamlet+"/edit/details").attach("picture", "a.png", pngOf(40, 30)).send("doors", "soon",
-		"starts", "2041-03-31T01:30", "title", strings.Repeat("x", 70), "contact.mail", "nobody", "venue.address", "1 High St").
-		wrong("doors", "soon", "starts", "01:30", "title", "70 bytes", "contact.mail", "not a mail address")
+		"starts", "2041-03-31T01:30", "title", strings.Repeat("x", 151), "contact.mail", "nobody", "venue.address", "1 High St").
+		wrong("doors", "soon", "starts", "01:30", "title", "151 characters", "contact.mail", "not a mail address")
 	f.is(422, `src="data:image/jpeg`).
 		send("doors", "", "starts", "2041-03-14T20:00", "title", "Hamlet", "contact.mail", "").
 		saved()

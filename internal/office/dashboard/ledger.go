@@ -133,6 +133,6 @@ func (d *Dashboard) downloadLedger(req *request) error {
 }
 
 // ReceiptName returns what the document of a ledger entry is called, with its number.
-func (*request) ReceiptName(entry holdfast.LedgerEntry) string {
-	return receipt.Heading(entry.Kind, entry.Receipt, locale.English)
+func (o orderView) ReceiptName(entry holdfast.LedgerEntry) string {
+	return receipt.Heading(entry.Kind, entry.Receipt, receipt.IsInvoice(o.SaleKind, o.Person), locale.English)
 }

@@ -31,10 +31,10 @@ func TestSupportHelpsABuyer(t *testing.T) {
 			"Moved from Stalls, row A, seat 2 to Stalls, row B, seat 1")
 	}
 	b.post(order+"/refund", "resell", "on").want(200, "choose at least one")
-	b.post(order+"/refund", "ticket", "1").want(200, "refunded, not on sale")
-	b.post(order+"/refund", "ticket", "1").want(200, "refunded before")
+	b.post(order+"/refund", "ticket", "1").want(200, "is recorded")
+	b.post(order+"/refund", "ticket", "1").want(200, "already refunded")
 	b.post(order+"/refund", "ticket", "2", "resell", "on").want(200, "is recorded")
-	if got := s.current().Total; got != (holdfast.Counts{Free: 17, Sold: 2, Blocked: 1}) {
+	if got := s.current().Total; got != (holdfast.Counts{Free: 17, Sold: 1, Blocked: 2}) {
 		t.Errorf("%+v", got)
 	}
 	audited := s.as(holdfast.RoleAuditor).get(order).want(200, "Ida Quux").lacks("?t=", "/refund", "/move")
@@ -95,7 +95,7 @@ func TestMailsToAllBuyersAreShownFirst(t *testing.T) {
 		want(200, "New date for Winter Gala", "September 2098", "May 2097", "get a mail<td>1").lacks("Großmann", "?t=").
 		find(`name="key" value="([^"]+)"`)
 	b.post(gala+"/date/venue", "name", "Old Barn").want(200, "New venue for Winter Gala", "Old Barn")
-	b.post(gala+"/date/cancel").want(200, "Winter Gala is cancelled", "return by hand<td><strong>€50.00")
+	b.post(gala+"/date/cancel").want(200, " is cancelled", "return by hand<td><strong>€50.00")
 	b.post(gala+"/date/postpone", "starts", "2098-09-18T20:00", "doors", "soon").want(200, "Doors: ",
 		`value="2098-09-18T20:00"`)
 	if s.cluster.Commands(1) != before {

@@ -175,10 +175,6 @@ sections: [{name: Floor, tier: all, capacity: 10}]
 	s.must(err)
 	s.must(conn.Of(s.client).Send(t.Context(), events[2].EventRef, &command.PublishEvent{}))
 	s.stranger().get("/e/"+events[2].Name+"?lang=de").want(200, "Der Sturm").lacks("The Tempest")
-
-	owner.post(settings+"/webhooks", "action", "save", "url", "https://shop.example.org").want(200, events[2].Name)
-	owner.post(settings+"/webhooks", "action", "notify", "event", events[2].Name, "event", events[1].Name).
-		want(200, "now send", `value="gala"`).lacks("tempest")
 }
 
 func TestColleaguesAreInvitedByMail(t *testing.T) {
@@ -265,11 +261,9 @@ func TestOwnersManageWebhooksAndSendAgain(t *testing.T) {
 	eve := s.rival()
 	owner.post(hooks, "action", "save", "url", "ftp://shop", "topics", "paid", "topics", "sold").
 		want(422, "these 2 things", `value="ftp://shop"`, `value="paid" checked`)
-	created := owner.post(hooks, "action", "save", "url", receiver.URL).want(200, "whsec_",
-		"do not send to webhooks yet")
+	created := owner.post(hooks, "action", "save", "url", receiver.URL).want(200, "whsec_")
 	hook := hooks + "?webhook=" + created.find(`webhook=(wh_\w+)`)
-	owner.post(hooks, "action", "notify", "event", "fair").want(422, "no such event")
-	owner.post(hooks, "action", "notify", "event", "gala").want(200, "now send").lacks("whsec_", "do not send")
+	owner.get(hooks).want(200, receiver.URL).lacks("whsec_")
 
 	order := s.sell(1)
 	worker, err := webhook.New(webhook.Options{Client: s.client, Orders: ordersummary.NewOrderReader(s.client),

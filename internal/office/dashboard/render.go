@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/web/page"
 )
 
 //go:embed templates static
@@ -95,9 +96,14 @@ func (req *request) renderStatus(status int, page string, data any) error {
 	return nil
 }
 
-func (d *Dashboard) static(req *request) error {
+func (d *Dashboard) static(req *request) error { return req.sendStatic(files) }
+
+// shopStatic serves the shop's files, of which the box office uses the map.
+func (d *Dashboard) shopStatic(req *request) error { return req.sendStatic(page.StaticFiles) }
+
+func (req *request) sendStatic(from embed.FS) error {
 	name := "static/" + req.PathValue("file")
-	content, err := files.ReadFile(name)
+	content, err := from.ReadFile(name)
 	if err != nil {
 		req.w.WriteHeader(http.StatusNotFound)
 		return nil

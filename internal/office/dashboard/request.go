@@ -167,10 +167,15 @@ func (req *request) redirectWithSuccess(path, text string) error {
 
 // redirectWithError handles a failed form submission. It redirects to path, relative to Base, where err is shown once.
 func (req *request) redirectWithError(path string, err error) error {
+	return req.redirect(path, req.refusal(err))
+}
+
+// refusal returns the notice for a failed form submission.
+func (req *request) refusal(err error) notice {
 	if mistakes := eventfile.Errors(err); len(mistakes) > 0 {
 		err = apierror.Invalid(mistakes[0].Field, "%s; nothing was changed", mistakes[0].Message)
 	}
-	return req.redirect(path, notice{Text: sentence(req.explain(err)), Failed: true})
+	return notice{Text: sentence(req.explain(err)), Failed: true}
 }
 
 func (req *request) redirect(path string, n notice) error { return req.redirectTo(req.Base()+path, n) }

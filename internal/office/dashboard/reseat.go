@@ -63,7 +63,7 @@ func (req *request) renderReseat(refused error) error {
 		}
 	}
 	marked, _ := req.markedSeats(e.Layout) // reseat has reported the error
-	look := req.seatLooks(seats, nil)
+	look := req.seatLooks(seats)
 	page.Map, err = req.newSeatMap(&e.Spec, e.Layout, func(seat holdfast.SeatIndex) seatLook {
 		l := look(seat)
 		l.Marked = !l.Disabled && slices.Contains(marked, seat)

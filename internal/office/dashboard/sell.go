@@ -24,6 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -33,7 +34,7 @@ import (
 
 // sellPage is the data of sell.html.
 type sellPage struct {
-	Map     *seatMap
+	States  string        // see seatStates
 	Hold    holdfast.Hold // zero while the basket is empty
 	Key     string        // makes a repeated form the same request
 	Problem string
@@ -47,8 +48,39 @@ func (req *request) basket() (holdfast.Hold, error) {
 	if req.FormValue("hold") == "" {
 		return holdfast.Hold{}, nil
 	}
-	return pagedata.Basket.Call(req.Context(), req.caller(),
-		organizer.HoldRef{EventRef: req.eventRef(), Hold: req.FormValue("hold")})
+	return pagedata.Basket.Call(req.Context(), req.caller(), pagedata.BasketRequest{
+		HoldRef:     organizer.HoldRef{EventRef: req.eventRef(), Hold: req.FormValue("hold")},
+		WithoutFees: req.WithoutFees(),
+	})
+}
+
+// WithoutFees reports whether the cashier leaves out the fees of the online shop.
+func (req *request) WithoutFees() bool { return req.FormValue("without_fees") != "" }
+
+// HasFees reports whether the event charges any.
+func (req *request) HasFees() bool {
+	rules := &req.Event.Spec.PaymentRules
+	return rules.FeePerUnitMinor+rules.FeePerOrderMinor > 0 || rules.FeeBps > 0
+}
+
+// sellQuery returns what the page keeps from one request to the next.
+func (req *request) sellQuery() url.Values {
+	query := url.Values{}
+	if req.WithoutFees() {
+		query.Set("without_fees", "on")
+	}
+	return query
+}
+
+// hallDocument serves what the shop's map draws. The shop does not serve it for every event that staff can sell.
+func (d *Dashboard) hallDocument(req *request) error {
+	var g *eventcache.Geometry
+	if err := req.draw(&req.Event.Spec, func() { g = eventcache.NewGeometry(*req.Event, time.Now().UnixMilli()) }); err != nil {
+		return err
+	}
+	req.w.Header().Set("Content-Type", "application/json")
+	_, _ = req.w.Write(g.Document.Encode(req.w.Header(), req.Request)) // fails only if the browser has disconnected
+	return nil
 }
 
 func (d *Dashboard) sellPage(req *request) error { return req.renderSell(nil) }
@@ -68,10 +100,7 @@ func (req *request) renderSell(refused error) (err error) {
 	if err != nil {
 		return err
 	}
-	page.Map, err = req.newSeatMap(&req.Event.Spec, req.Event.Layout, req.seatLooks(seats, page.Hold.Seats))
-	if err != nil {
-		return err
-	}
+	page.States = req.seatStates(seats, page.Hold.Seats)
 	if id, err := holdfast.ParseOrderID(req.URL.Query().Get("sold")); err == nil {
 		o, err := req.orderOf(id)
 		if err != nil {
@@ -95,44 +124,69 @@ func (req *request) saleProblem(err error) string {
 	return sentence(&e)
 }
 
-// seatLooks returns how the map shows each seat. own has the seats in the basket.
-func (req *request) seatLooks(states []holdfast.SeatState, own []holdfast.SeatIndex) func(holdfast.SeatIndex) seatLook {
+// seatLooks returns how a map shows each seat to staff who may take any free one.
+func (req *request) seatLooks(states []holdfast.SeatState) func(holdfast.SeatIndex) seatLook {
 	e := req.Event
 	allocations := e.Layout.Allocations(&e.Spec)
 	soldAs := e.Spec.AllocationsAt(time.Now().UnixMilli())
 	return func(seat holdfast.SeatIndex) seatLook {
-		look := seatLook{
-			Class:  "open",
-			Note:   e.Spec.Tiers[e.Layout.Tier(seat)].Name,
-			Marked: slices.Contains(own, seat),
-		}
+		look := seatLook{Class: "open", Note: e.Spec.Tiers[e.Layout.Tier(seat)].Name}
 		if a := allocations[seat]; a != holdfast.Public && (soldAs == nil || soldAs[a] != holdfast.Public) {
 			look.Class = "kept"
 			look.Note = look.Note + ", " + e.Spec.Allocations[a-1].Name
 		}
-		if int(seat) < len(states) && states[seat] != holdfast.Free && !look.Marked {
-			look.Disabled = true
-		}
+		look.Disabled = int(seat) < len(states) && states[seat] != holdfast.Free
 		return look
 	}
 }
 
-// States returns one letter for each seat of the map, for sell.js: in the basket (x), free (.) or taken (-).
-func (p *sellPage) States() string {
-	var letters strings.Builder
-	for _, row := range p.Map.Rows {
-		for _, seat := range row.Seats {
-			switch {
-			case seat.Marked:
-				letters.WriteByte('x')
-			case seat.Disabled:
-				letters.WriteByte('-')
-			default:
-				letters.WriteByte('.')
-			}
+// seatStates returns one letter for each unit, for countermap.js: in the basket (x), free (.), free in an allocation (a),
+// in another hold (h) or taken (-). own has the seats in the basket.
+func (req *request) seatStates(states []holdfast.SeatState, own []holdfast.SeatIndex) string {
+	look := req.seatLooks(states)
+	letters := bytes.Repeat([]byte{'-'}, min(len(states), req.Event.Spec.Units()))
+	for seat := range holdfast.SeatIndex(len(letters)) {
+		switch state := states[seat]; {
+		case slices.Contains(own, seat):
+			letters[seat] = 'x'
+		case state == holdfast.Held, state == holdfast.Paying:
+			letters[seat] = 'h'
+		case state != holdfast.Free:
+		case look(seat).Class == "kept":
+			letters[seat] = 'a'
+		default:
+			letters[seat] = '.'
 		}
 	}
-	return letters.String()
+	return string(letters)
+}
+
+// A pricedTier is an entry of the map's legend.
+type pricedTier struct {
+	Index int
+	Name  string
+	Price holdfast.Money
+}
+
+// PricedTiers lists the tiers of tickets.
+func (req *request) PricedTiers() (all []pricedTier) {
+	for i, t := range req.Event.Spec.Tiers {
+		if !t.Extra && !t.Removed {
+			all = append(all, pricedTier{i, t.Name, req.Event.FullPrice(holdfast.TierIndex(i), 0)})
+		}
+	}
+	return all
+}
+
+// Decimals returns how many digits the event's amounts have after the point.
+func (req *request) Decimals() int { return holdfast.CurrencyDecimals(req.Event.Spec.Currency) }
+
+// Hue returns the number of the tier's colour on the map.
+func (t pricedTier) Hue() int { return t.Index % 8 }
+
+// HasRows reports whether the event has numbered seats.
+func (req *request) HasRows() bool {
+	return slices.ContainsFunc(req.Event.Spec.Sections, func(s eventspec.Section) bool { return !s.General() })
 }
 
 // OnlyBasket reports whether sell.js has sent the request, which keeps its map.
@@ -252,7 +306,7 @@ func (d *Dashboard) changeBasket(req *request) error {
 	if err != nil {
 		return req.renderSell(err)
 	}
-	query := url.Values{"part": {req.FormValue("part")}}
+	query := req.sellQuery()
 	if basket.Hold != "" {
 		query.Set("hold", basket.Hold)
 	}
@@ -275,20 +329,10 @@ func (req *request) basketRequest(h *holdfast.Hold) (change organizer.BoxOfficeH
 	if !h.ID.IsZero() {
 		change.Hold = h.ID.String()
 	}
-	// The map decides about its own seats. Standing places, and seats on other parts of the map, stay.
-	onMap := map[holdfast.SeatIndex]bool{}
-	_, err = req.newSeatMap(&e.Spec, e.Layout, func(seat holdfast.SeatIndex) seatLook {
-		onMap[seat] = true
-		return seatLook{}
-	})
-	if err != nil {
-		return change, err
-	}
 	var seats []holdfast.SeatIndex
 	for _, seat := range append(e.Layout.Tickets(h.Seats), marked...) {
 		name := fmt.Sprint(uint32(seat))
-		if (!onMap[seat] || slices.Contains(marked, seat)) && !slices.Contains(seats, seat) &&
-			req.PostFormValue("remove") != name {
+		if !slices.Contains(seats, seat) && req.PostFormValue("remove") != name {
 			seats = append(seats, seat)
 			change.PriceTypes = append(change.PriceTypes,
 				cmp.Or(req.PostFormValue("type."+name), req.PostFormValue("type")))
@@ -304,7 +348,8 @@ func (req *request) basketRequest(h *holdfast.Hold) (change organizer.BoxOfficeH
 		if at < 0 {
 			return change, apierror.Invalid("offer", "the event has changed: load the page again")
 		} else if count < 1 || count > holdfast.UnitsPerHoldMax {
-			return change, apierror.Invalid("count", "add 1 to %d tickets", holdfast.UnitsPerHoldMax)
+			return change, apierror.Invalid("count", "an order has 1 to %d tickets; sell a larger group in parts, "+
+				"which get the rows behind each other", holdfast.UnitsPerHoldMax)
 		}
 		change.Selection = offers[at].choose(count)
 		change.Allocation = req.PostFormValue("from")
@@ -339,6 +384,12 @@ func (d *Dashboard) completeSale(req *request) error {
 		Name:          req.PostFormValue("name"),
 		Mail:          req.PostFormValue("mail"),
 		SkipQuestions: req.PostFormValue("skip") != "",
+		WithoutFees:   req.WithoutFees(),
+		Billing: &organizer.Billing{
+			Name:    req.PostFormValue("billing.name"),
+			Address: req.PostFormValue("billing.address"),
+			TaxID:   req.PostFormValue("billing.tax_id"),
+		},
 	}
 	if !sale.SkipQuestions {
 		sale.Answers = map[string][]string{}
@@ -346,7 +397,7 @@ func (d *Dashboard) completeSale(req *request) error {
 			sale.Answers[q.Name] = append(sale.Answers[q.Name], req.PostFormValue(q.Field))
 		}
 	}
-	next := url.Values{"part": {req.FormValue("part")}}
+	next := req.sellQuery()
 	if text := strings.TrimSpace(req.PostFormValue("cash")); text != "" && sale.By == holdfast.SoldForCash.String() {
 		given, err := holdfast.ParseMoney(strings.Replace(text, ",", ".", 1), req.Event.Spec.Currency)
 		if err != nil || given.AmountMinor < total {
@@ -366,8 +417,9 @@ func (d *Dashboard) completeSale(req *request) error {
 
 // printTickets opens an order's PDF in the browser, where a cashier prints it faster than a download.
 func (d *Dashboard) printTickets(req *request) error {
-	file, err := organizer.PrintTickets.Call(req.Context(), req.caller(),
-		organizer.PrintRequest{OrderRef: organizer.OrderRef{Event: req.Event.Name, Order: req.PathValue("order")}})
+	request := organizer.TicketsPrintRequest{Paper: req.FormValue("paper")}
+	request.OrderRef = organizer.OrderRef{Event: req.Event.Name, Order: req.PathValue("order")}
+	file, err := organizer.PrintTickets.Call(req.Context(), req.caller(), request)
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,9 @@ func TestCashierSellsOnceAndPaysOut(t *testing.T) {
 	s := newSite(t, withChildrenAndPress)
 	s.as(holdfast.RoleSupport).get(gala + "/sell").want(403)
 	b := s.as(holdfast.RoleBoxOffice)
-	b.get(gala+"/sell").want(200, "Best seats", "Floor, €26.00", "stalls, press")
+	b.get(gala+"/sell").want(200, "Best seats", "Floor, €26.00", `data-seats="..........aa.............`)
+	b.get(gala+"/sell/hall.json").want(200, `"name":"Stalls"`, `"price_minor":2600`)
+	b.get("/dashboard/static/shop/map.js").want(200, "newMap")
 
 	// A seat of the public, one of the press, and a standing place for a child.
 	hold := b.post(gala+"/sell", "key", "1", "seat", "0", "seat", "10").want(200, "€51.00").find(holdField)
@@ -46,11 +48,13 @@ func TestCashierSellsOnceAndPaysOut(t *testing.T) {
 
 	path := gala + "/orders/" + order
 	b.get(path+"/tickets.pdf").want(200, "%PDF")
+	b.get(path+"/tickets.pdf?paper=stock").want(200, "/MediaBox[0 0 396 144]")
+	b.get(path+"/tickets.pdf?paper=roll").want(400, "a4 or stock")
 	b.get(path).want(200, "Ann Müller", "Cash · sold by")
 	b.post(path+"/refund/preview", "ticket", "2").want(200, "Pay it out in cash")
 	b.post(path+"/refund", "ticket", "2").want(200, "returned by hand: cash")
 	takings := "/sell/takings?day=" + s.cluster.Wall().UTC().Format(time.DateOnly)
-	b.get(gala+takings).want(200, "<td>Cash<td>1<td>3<td>€61.00<td>€25.00<td><b>€36.00")
+	b.get(gala+takings).want(200, "<td>Cash<td>1<td>3<td>€61.00<td>€0.00<td>€25.00<td><b>€36.00")
 	b.get(gala+"/sell/takings?day=2001-01-01").want(200, "No sales").lacks("€")
 	b.get(gala+"/reports").want(200, "Taken in cash<td>", "<td>Cash<td>2<td>€36.00")
 
@@ -137,5 +141,27 @@ func TestInvoiceIsPaidOrCancelled(t *testing.T) {
 	b.post(cancelled+"/invoice", "cancel", "1").want(200, "on sale again", "Invoice cancelled")
 	if sold := s.current().Total.Sold; sold != 1 {
 		t.Errorf("%d seats are sold", sold)
+	}
+}
+
+func TestCashierLeavesOutFeesAndWritesAnInvoice(t *testing.T) {
+	s := newSite(t, withChildrenAndPress, func(spec *eventspec.Spec) {
+		spec.Seller = eventspec.Seller{Name: "Acme Ltd", PayTo: "IBAN DE02", InvoiceDays: 30}
+	})
+	s.cluster.SetWall(time.Date(2040, 6, 15, 12, 0, 0, 0, time.UTC))
+	b := s.as(holdfast.RoleBoxOffice)
+	hold := b.post(gala+"/sell", "seat", "0").want(200, `id="total">€26.00`).find(holdField)
+	b.post(gala+"/sell", "hold", hold, "without_fees", "on").want(200, `id="total">€25.00`).lacks("Order fee")
+	sale := []string{"hold", hold, "by", "invoice", "total", "2500", "without_fees", "on", "billing.name", "Hill School"}
+	b.post(gala+"/sell/complete", sale...).want(400, "the address of its addressee", `value="Hill School"`)
+	order := b.post(gala+"/sell/complete", append(sale, "billing.address", "1 Hill Road")...).
+		want(200, `name="without_fees" checked`).find(`/orders/(ord_\w+)/tickets.pdf`)
+	b.get(gala+"/orders/"+order).want(200, "Invoice to Hill School, 1 Hill Road", "Invoice E1-000001")
+
+	documents := "/dashboard/api/events/gala/orders/" + order + "/receipts"
+	issued := b.get(documents).want(200, `"2040-07-15"`, `"IBAN DE02"`).text
+	b.post(gala+"/orders/"+order+"/invoice").want(200, "the invoice is paid")
+	if now := b.get(documents).text; now != issued {
+		t.Errorf("the payment has changed\n%s\nto\n%s", issued, now)
 	}
 }

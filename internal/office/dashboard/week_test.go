@@ -160,7 +160,7 @@ func TestAnOwnerRepeatsADateAndCopiesAShow(t *testing.T) {
 func TestACancelledEventThatIsRepeatedLeadsToItsNewDates(t *testing.T) {
 	s := newSite(t, startsAt("2041-03-22 19:30"))
 	owner := s.as(holdfast.RoleOwner)
-	owner.post(gala+"/date/cancel", "cancel-text", strings.Repeat("演", 1400)).want(200, "shorten it by")
+	owner.post(gala+"/date/cancel", "cancel-text", strings.Repeat("演", 4002)).want(200, "shorten it by 2 ")
 	s.must(conn.Of(s.client).Send(t.Context(), s.event, &command.CancelEvent{Confirm: true}))
 	s.stranger().get("/e/gala").want(200, "cancelled")
 

@@ -18,8 +18,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
-	"github.com/holdfast-db/holdfast/internal/document/ticket"
+	"github.com/holdfast-db/holdfast/internal/document/pdf"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -49,7 +50,7 @@ func Run(
 		checkCluster(ctx, c, e, endpoints),
 		{Check: organizer.TaxCheck, Advice: checkTax(&e.Spec)},
 		{Check: "receipts", Advice: checkSeller(&e.Spec)},
-		{Check: "printing", Advice: checkPrinting(&e.Spec)},
+		{Check: "printing", Advice: checkPrinting(ctx, c, &e.Spec)},
 		{Check: "wheelchair spaces", Advice: checkWheelchairSpaces(&e.Spec)},
 	}
 }
@@ -83,10 +84,14 @@ func checkTax(s *eventspec.Spec) string {
 }
 
 func checkSeller(s *eventspec.Spec) string {
-	if slices.Max(s.NormalPrices()) == 0 || s.Seller.Name != "" && s.Seller.Address != "" && s.Seller.TaxID != "" {
-		return ""
+	switch {
+	case slices.Max(s.NormalPrices()) == 0:
+	case s.Seller.Name == "" || s.Seller.Address == "" || s.Seller.TaxID == "":
+		return "add the seller's name, address and tax id before the sale: a receipt cannot be changed once it is issued"
+	case s.PaymentRules.AllowInvoices && s.Seller.PayTo == "":
+		return "say where invoices are paid, with seller.pay_to: an invoice cannot be changed once it is issued"
 	}
-	return "add the seller's name, address and tax id before the sale: a receipt cannot be changed once it is issued"
+	return ""
 }
 
 func checkPrices(e *view.Event) Result {
@@ -173,12 +178,13 @@ func checkWheelchairSpaces(stored *eventspec.Spec) string {
 }
 
 // checkPrinting returns advice if the font of the PDFs lacks characters of the event's texts.
-func checkPrinting(s *eventspec.Spec) string {
-	missing := ticket.Unprintable(s)
+func checkPrinting(ctx context.Context, c *client.Client, s *eventspec.Spec) string {
+	b, _ := brand.NewCache(c, brand.Theme{}).Of(ctx, s.Organization) // without it, the event's own texts are checked
+	missing := pdf.Missing(strings.Join(b.PrintedTexts(s), ""))
 	if len(missing) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("PDF tickets show boxes for %d characters, such as %q: add the text in Latin letters",
+	return fmt.Sprintf("tickets and receipts show boxes for %d characters, such as %q: add the text in Latin letters",
 		len(missing), string(missing[:min(len(missing), 10)]))
 }
 

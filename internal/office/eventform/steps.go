@@ -193,6 +193,8 @@ var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edi
 			{key: "seller.name", label: "Legal name"},
 			{key: "seller.address", label: "Postal address"},
 			{key: "seller.tax_id", label: "VAT or tax number"},
+			{key: "seller.pay_to", label: "Where invoices are paid, such as an IBAN"},
+			{key: "seller.invoice_days", label: "Days until an invoice is due", kind: number},
 		},
 	},
 	{title: "Payment", fields: []field{

@@ -62,15 +62,24 @@ func sell(c *Call, in *organizer.SellRequest) (out organizer.Order, err error) {
 	if err != nil {
 		return out, err
 	}
-	h, err := c.holdToSell(in)
+	parts, err := splitGroup(in)
 	if err != nil {
 		return out, err
 	}
-	err = c.sellHold(in, by, &h)
-	if err != nil && in.Hold == "" && h.State == holdfast.HoldHeld && !errors.Is(err, holdfast.Unknown) &&
-		!errors.Is(err, holdfast.Unavailable) && !errors.Is(err, holdfast.Overloaded) { // a retry needs the hold
-		// If this fails too, the hold expires.
-		_ = c.Client.Release(c, client.HoldRef{Event: c.Event.EventRef, Hold: h.ID, Buyer: h.Buyer})
+	holds, err := c.holdAll(parts)
+	for i := 0; i < len(holds) && err == nil; i++ {
+		if err = c.sellHold(&parts[i], by, &holds[i]); err != nil && i > 0 {
+			err = &holdfast.Error{Kind: holdfast.Unknown, Op: "sell", Err: err,
+				Message: fmt.Sprintf("only a part of the group is sold, beginning with %s", holds[0].ID.Order())}
+		}
+	}
+	retryNeedsHolds := errors.Is(err, holdfast.Unknown) || errors.Is(err, holdfast.Unavailable) ||
+		errors.Is(err, holdfast.Overloaded)
+	for _, h := range holds {
+		if err != nil && in.Hold == "" && h.State == holdfast.HoldHeld && !retryNeedsHolds {
+			// If this fails too, the hold expires.
+			_ = c.Client.Release(c, client.HoldRef{Event: c.Event.EventRef, Hold: h.ID, Buyer: h.Buyer})
+		}
 	}
 	if err != nil {
 		return out, err
@@ -78,12 +87,66 @@ func sell(c *Call, in *organizer.SellRequest) (out organizer.Order, err error) {
 	if !repeated {
 		c.rememberKey(request)
 	}
-	o, err := c.finder().Order(c, h.ID.Order())
-	if err != nil {
-		return out, &holdfast.Error{Kind: holdfast.Unknown, Op: "sell", Err: err,
-			Message: fmt.Sprintf("%s is sold, but could not be read", h.ID.Order())}
+	for i, h := range holds {
+		o, err := c.finder().Order(c, h.ID.Order())
+		switch {
+		case err != nil:
+			return out, &holdfast.Error{Kind: holdfast.Unknown, Op: "sell", Err: err,
+				Message: fmt.Sprintf("%s is sold, but could not be read", h.ID.Order())}
+		case i == 0:
+			out = c.ShowOrder(o)
+		default:
+			out.SoldWith = append(out.SoldWith, o.Code.String())
+		}
 	}
-	return c.ShowOrder(o), nil
+	return out, nil
+}
+
+// groupOrdersMax is how many orders one sale can make.
+const groupOrdersMax = 4
+
+// splitGroup returns a sale as one request for each of its orders. There are several, of equal size, if it asks for more
+// best seats than an order can have.
+func splitGroup(in *organizer.SellRequest) (parts []organizer.SellRequest, _ error) {
+	const most = holdfast.UnitsPerHoldMax
+	switch {
+	case in.Best <= most:
+		return []organizer.SellRequest{*in}, nil
+	case in.Best > groupOrdersMax*most:
+		return nil, notSold("best", "%d tickets, at most %d", in.Best, groupOrdersMax*most)
+	case len(Selections(&in.Selection)) > 1, len(in.Answers) > 0, in.TotalMinor != nil:
+		return nil, notSold("best", "more than %d tickets need several orders: give no other seats, extras, answers or total",
+			most)
+	}
+	count := (in.Best + most - 1) / most
+	for i := range count {
+		from := in.Best * i / count
+		to := in.Best * (i + 1) / count
+		part := *in
+		part.Best = to - from
+		part.PriceTypes = in.PriceTypes[min(from, len(in.PriceTypes)):min(to, len(in.PriceTypes))]
+		if part.IdempotencyKey != "" {
+			part.IdempotencyKey += fmt.Sprint(" ", i)
+		}
+		parts = append(parts, part)
+	}
+	return parts, nil
+}
+
+// holdAll returns a hold for each part of a sale, all in one section. After an error it returns those that it has made.
+func (c *Call) holdAll(parts []organizer.SellRequest) (holds []holdfast.Hold, _ error) {
+	for _, part := range parts {
+		if len(holds) > 0 && len(holds[0].Seats) > 0 && !part.AllowApart {
+			name, _ := c.Event.Layout.SeatName(holds[0].Seats[0])
+			part.Section = name.Section
+		}
+		h, err := c.holdToSell(&part)
+		if err != nil {
+			return holds, err
+		}
+		holds = append(holds, h)
+	}
+	return holds, nil
 }
 
 // holdToSell reads the hold that a sale names, or makes one of its selection. The hold may be sold already.
@@ -132,6 +195,11 @@ func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *hold
 		Payment: strings.TrimSpace(in.Reference), InvoiceOpen: by == holdfast.SoldByInvoice && !in.Paid,
 		WithoutFees: in.WithoutFees}
 	customer := person.Person{Name: strings.TrimSpace(in.Name), Mail: strings.TrimSpace(in.Mail)}
+	if in.Billing != nil {
+		if customer.Billing, err = person.CleanBilling(person.Billing(*in.Billing)); err != nil {
+			return err
+		}
+	}
 	isSold := h.State == holdfast.HoldSold
 	if in.WithoutFees {
 		if sale.Amount, err = c.totalWithoutFees(h); err != nil {
@@ -180,8 +248,12 @@ func (c *Call) totalWithoutFees(h *holdfast.Hold) (holdfast.Money, error) {
 		o, err := c.DataClient.GetOrder(c, c.Event.EventRef, h.ID.Order())
 		return o.Amount, err
 	}
-	quote, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Quote, query.QuoteRequest{Hold: h.ID, WithoutFees: true})
+	quote, err := c.quoteWithoutFees(h.ID)
 	return quote.Total, err
+}
+
+func (c *Call) quoteWithoutFees(hold holdfast.HoldID) (holdfast.Quote, error) {
+	return conn.Ask(c, c.Client, c.Event.EventRef, query.Quote, query.QuoteRequest{Hold: hold, WithoutFees: true})
 }
 
 // checkAnswers returns the answers of a sale for the given seats. Its error lists the event's questions.
@@ -202,7 +274,7 @@ func checkAnswers(e *view.Event, seats []holdfast.SeatIndex, in *organizer.SellR
 			return person.Answers{}, notSold("answers", "%.40q is no question, or has too many answers", name)
 		}
 	}
-	answers, err := checkout.CheckAnswers(e, seats, values)
+	answers, err := checkout.CheckAnswers(checkout.Questions(e, seats), values)
 	if invalid, ok := errors.AsType[*holdfast.Error](err); ok && invalid.Field != "answers" {
 		var questions []string
 		for _, q := range e.Spec.Questions {

@@ -7,7 +7,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
-	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 // This file corrects the buyer of an order.
@@ -52,25 +51,18 @@ func changeBuyer(c *Call, in *organizer.BuyerChange) error {
 	if o.TicketVersion >= buyer.TicketVersionMin && !firstAddress {
 		mailHash = holdfast.MailHash{}
 	}
-	// Skip needless writes. Each write creates a new encryption key, and the number of keys per order is limited.
-	if buyer != o.Person {
-		if err := c.storeBuyer(o.ID, buyer); err != nil {
+	switch {
+	case buyer.Mail == "" && name == "":
+		return invalidOrder("mail", "the order has no address; nothing was sent")
+	case buyer != o.Person:
+		blob, err := c.Vault.Encrypt(c, c.Event.ID, o.ID.Hold(), buyer)
+		if err != nil {
 			return err
 		}
-	}
-	if buyer.Mail == "" {
-		if name == "" {
-			return invalidOrder("mail", "the order has no address; nothing was sent")
-		}
+		return c.send(&command.CorrectPerson{Order: o.ID, Ciphertext: blob, Mail: buyer.Mail != "", MailHash: mailHash})
+	case buyer.Mail == "":
 		return nil
 	}
+	// Skip a needless write. Each write creates a new encryption key, and the number of keys per order is limited.
 	return c.send(&command.MailOrder{Order: o.ID, MailHash: mailHash})
-}
-
-func (c *Call) storeBuyer(id holdfast.OrderID, buyer person.Person) error {
-	blob, err := c.Vault.Encrypt(c, c.Event.ID, id.Hold(), buyer)
-	if err != nil {
-		return err
-	}
-	return c.send(&command.CorrectPerson{Order: id, Ciphertext: blob})
 }

@@ -3,7 +3,6 @@ package operation
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -44,16 +43,6 @@ func TestRefusalsAndChecksOfAShowSayWhatToDo(t *testing.T) {
 		Date:        "june",
 	})
 	says(s.send(s.owner, move), holdfast.OrderNotPaid, "only when their order is paid")
-
-	advised := func() bool {
-		return slices.ContainsFunc(do(s, organizer.CheckEvent, organizer.EventRef{Event: "may"}).Checks,
-			func(c organizer.Check) bool { return strings.Contains(c.Advice, "notify: true") })
-	}
-	before := advised()
-	do(s, organizer.CreateWebhook, organizer.WebhookSettings{URL: "https://shop.example.org"})
-	if before || !advised() {
-		t.Errorf("advice on webhooks: %t without one, %t with one", before, advised())
-	}
 }
 
 func TestReadsThatSpanDatesAreTheSameWhenThoseAreOffloaded(t *testing.T) {
@@ -109,5 +98,51 @@ func TestReadsThatSpanDatesAreTheSameWhenThoseAreOffloaded(t *testing.T) {
 				t.Errorf("of %v, after the offload of %s: %s, want %s", order, date, got, want)
 			}
 		}
+	}
+}
+
+func TestARepeatedMoveAnswersWithItsOwnOrder(t *testing.T) {
+	s := newShop(t)
+	do(s, organizer.CreateEvent, organizer.EventFile{File: strings.Replace(galaFile, "starts: 2091-05-02 21:00",
+		"dates: [{name: may, starts: 2091-05-02 21:00}, {name: june, starts: 2091-06-02 21:00}]", 1)})
+	do(s, organizer.OpenSale, organizer.EventAction{Event: "may"})
+	do(s, organizer.OpenSale, organizer.EventAction{Event: "june"})
+	sold := do(s, organizer.Sell, organizer.SellRequest{
+		EventAction: organizer.EventAction{Event: "may"},
+		Selection:   organizer.Selection{Best: 3},
+		By:          "cash",
+		Name:        "Ada",
+	})
+	move := func(key string, tickets ...string) string {
+		return do(s, organizer.MoveTickets, organizer.MoveRequest{
+			OrderAction: organizer.OrderAction{Event: "may", Order: sold.Code, IdempotencyKey: key},
+			Date:        "june",
+			Tickets:     tickets,
+		}).Code
+	}
+	first := move("first", "2")
+	rest := move("rest")
+	if first == rest || move("first", "2") != first || move("rest") != rest {
+		t.Errorf("the repeats of %s and %s give %s and %s", first, rest, move("first", "2"), move("rest"))
+	}
+}
+
+func TestACancelledDateCountsTheRefundOfATicketThatMovedThere(t *testing.T) {
+	s := newShop(t)
+	do(s, organizer.CreateEvent, organizer.EventFile{File: strings.Replace(galaFile, "starts: 2091-05-02 21:00",
+		"dates: [{name: may, starts: 2091-05-02 21:00}, {name: june, starts: 2091-06-02 21:00}]", 1)})
+	do(s, organizer.OpenSale, organizer.EventAction{Event: "may"})
+	do(s, organizer.OpenSale, organizer.EventAction{Event: "june"})
+	order := organizer.OrderAction{Event: "may", Order: do(s, organizer.Sell, organizer.SellRequest{
+		EventAction: organizer.EventAction{Event: "may"},
+		Selection:   organizer.Selection{Best: 3},
+		By:          "cash",
+	}).Code}
+	do(s, organizer.Refund, organizer.RefundRequest{OrderAction: order, Tickets: []string{"1"}})
+	moved := do(s, organizer.MoveTickets, organizer.MoveRequest{OrderAction: order, Date: "june", Tickets: []string{"2"}})
+	do(s, organizer.Refund, organizer.RefundRequest{OrderAction: organizer.OrderAction{Event: "june", Order: moved.Code}, All: true})
+	do(s, organizer.CancelEvent, organizer.Cancellation{EventAction: organizer.EventAction{Event: "june"}, Confirm: true})
+	if got := do(s, organizer.GetProgress, organizer.EventRef{Event: "june"}).RefundedMinor; got != 20_00 {
+		t.Errorf("June has paid back %d", got)
 	}
 }

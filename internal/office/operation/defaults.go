@@ -54,6 +54,7 @@ func editDefaults(d *organization.Defaults, in *organizer.DefaultsUpdate) error 
 		{"seller_name", "seller.name", in.SellerName, &d.SellerName, strings.Clone},
 		{"seller_address", "seller.address", in.SellerAddress, &d.SellerAddress, strings.Clone},
 		{"seller_tax_id", "seller.tax_id", in.SellerTaxID, &d.SellerTaxID, strings.Clone},
+		{"seller_pay_to", "seller.pay_to", in.SellerPayTo, &d.SellerPayTo, strings.Clone},
 		{"tax_percent", "checkout.tax.percent", in.TaxPercent, &d.TaxPercent, number},
 		{"tax_percent_fees", "checkout.tax.fees", in.TaxPercentFees, &d.TaxPercentFees, number},
 		{"tax_percent_extras", "checkout.tax.extras", in.TaxPercentExtras, &d.TaxPercentExtras, number},
@@ -93,7 +94,7 @@ func specOfDefaults(d *organization.Defaults) (eventspec.Spec, error) {
 		Currency: cmp.Or(d.Currency, "eur"),
 		Tiers:    []eventfile.Tier{{Name: "all", Price: "0"}},
 		Sections: []eventfile.Section{{Name: "all", Tier: "all", Capacity: 1}},
-		Seller:   eventfile.Seller{Name: d.SellerName, Address: d.SellerAddress, TaxID: d.SellerTaxID},
+		Seller:   eventfile.Seller{Name: d.SellerName, Address: d.SellerAddress, TaxID: d.SellerTaxID, PayTo: d.SellerPayTo},
 		Checkout: &eventfile.Checkout{Mode: holdfast.ModeTest.String(), Account: "defaults"},
 	}
 	e.Checkout.Tax = eventfile.Tax{

@@ -121,10 +121,14 @@ func getReceipts(c *Call, in *organizer.OrderRef) (organizer.Receipts, error) {
 			SellerName:    r.SellerName,
 			SellerAddress: r.SellerAddress,
 			SellerTaxID:   r.SellerTaxID,
+			PayTo:         r.PayTo,
 			Title:         r.Title,
 			By:            r.SaleKind.String(),
 			Currency:      string(r.Currency),
 			Taxes:         orderjson.Taxes(r.Taxes()),
+		}
+		if !r.Due.IsZero() {
+			one.DueOn = receipt.DueAt(&r).Format(time.DateOnly)
 		}
 		for _, line := range r.Lines {
 			one.Lines = append(one.Lines, organizer.ReceiptLine{Text: receipt.LineText(line, locale.English),
@@ -147,6 +151,6 @@ func printReceipts(c *Call, in *organizer.ReceiptsPrintRequest) (organizer.File,
 	if err := c.takeTurn(budget.PDF, 0); err != nil {
 		return organizer.File{}, err
 	}
-	file, name, err := receipt.PDF(all, in.Number, language(o))
-	return pdfFile(name, file), err
+	file, err := c.Printer.Receipts(all, in.Number, o.Person, language(o))
+	return pdfFile(file.Name, file.Content), err
 }

@@ -32,8 +32,8 @@ func init() {
 // wordsOfMail returns the subject and the text of a request as they are sent.
 func wordsOfMail(in *organizer.HolderMail) (words mail.Words, _ error) {
 	var m mistakes
-	words.Subject = m.text("subject", strings.Join(strings.Fields(in.Subject), " "), holdfast.MessageSubjectBytesMax)
-	words.Text = m.text("text", in.Text, holdfast.MessageTextBytesMax)
+	words.Subject = m.text("subject", strings.Join(strings.Fields(in.Subject), " "), holdfast.MessageSubjectMax)
+	words.Text = m.text("text", in.Text, holdfast.MessageTextMax)
 	if words.Subject == "" {
 		m.add("subject", "fill this in")
 	}
@@ -46,7 +46,7 @@ func wordsOfMail(in *organizer.HolderMail) (words mail.Words, _ error) {
 // ownWords returns the text that goes with a postponement or a cancellation, as it is sent. It may be empty.
 func ownWords(typed string) (string, error) {
 	var m mistakes
-	text := m.text("text", typed, holdfast.MessageTextBytesMax)
+	text := m.text("text", typed, holdfast.MessageTextMax)
 	return text, m.err()
 }
 

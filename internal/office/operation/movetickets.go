@@ -51,7 +51,7 @@ func moveTickets(c *Call, in *organizer.MoveRequest) error {
 	}
 	if buyer := buyerOn(o.Person, tickets, h.Seats); buyer != (person.Person{}) {
 		cmd.MailHash = c.Vault.MailHash(date.Spec.Organization, buyer.Mail)
-		err = there.storeBuyer(h.ID.Order(), buyer)
+		err = there.storeBuyer(h.ID, buyer)
 	}
 	if err == nil {
 		err = c.send(cmd)
@@ -67,6 +67,15 @@ func moveTickets(c *Call, in *organizer.MoveRequest) error {
 		refusal.Reason = "tickets can move only when their order is paid" // the outcome's text is about refunds
 	}
 	return err
+}
+
+// storeBuyer stores personal data that follows from a change of seats, which has its own record.
+func (c *Call) storeBuyer(hold holdfast.HoldID, buyer person.Person) error {
+	blob, err := c.Vault.Encrypt(c, c.Event.ID, hold, buyer)
+	if err != nil {
+		return err
+	}
+	return person.StoreOf(c.DataClient).PutPerson(c, c.Event.EventRef, hold, blob)
 }
 
 // ticketsToMove returns the named tickets, each once.
@@ -192,7 +201,7 @@ func (c *Call) otherDate(name string) (view.Event, error) {
 	return date, err
 }
 
-// showMovedOrder returns the latest order on the request's date that has got tickets of the request's order.
+// showMovedOrder returns the order that the request has made, also if other tickets have followed to its date since.
 func showMovedOrder(c *Call, in *organizer.MoveRequest) (out organizer.Order, _ error) {
 	date, err := c.otherDate(in.Date)
 	if err != nil {
@@ -202,12 +211,27 @@ func showMovedOrder(c *Call, in *organizer.MoveRequest) (out organizer.Order, _ 
 	if err != nil {
 		return out, err
 	}
-	for _, move := range slices.Backward(o.MovedTo) {
-		if move.Event == date.ID {
-			there := *c
-			there.Event = &date
-			return showOrder(&there, &organizer.OrderRef{Order: move.Order.String()})
+	var named holdfast.Ticket
+	if len(in.Tickets) > 0 {
+		if named, err = ticketNamed(&o.Order, in.Tickets[0]); err != nil {
+			return out, err
 		}
 	}
-	return out, apierror.NotFound("order")
+	// A ticket leaves its order once. Later links with it lead to where it has moved on. A request that names no tickets
+	// takes all that can move, so it is the last of the order.
+	var found holdfast.OrderID
+	var left []holdfast.TicketNumber
+	for _, move := range o.MovedTo {
+		isDirect := !slices.Contains(left, move.Tickets[0])
+		if isDirect && move.Event == date.ID && (named.Number == 0 || slices.Contains(move.Tickets, named.Number)) {
+			found = move.Order
+		}
+		left = append(left, move.Tickets...)
+	}
+	if found == (holdfast.OrderID{}) {
+		return out, apierror.NotFound("order")
+	}
+	there := *c
+	there.Event = &date
+	return showOrder(&there, &organizer.OrderRef{Order: found.String()})
 }

@@ -7,6 +7,7 @@
 package operation
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -71,6 +72,7 @@ type Service struct {
 
 // New returns a Service, which the caller must close.
 func New(c Config) *Service {
+	c.Printer = cmp.Or(c.Printer, new(ticket.Printer))
 	return &Service{
 		Config:      c,
 		perStaff:    overload.NewBuckets[[2]string](staffPerSecond, staffBurst),

@@ -68,7 +68,7 @@ func readEvents(c *Call, in *holdfast.EventFilter) (out pagedata.EventPage, err 
 	return out, nil
 }
 
-func readBasket(c *Call, in *organizer.HoldRef) (none holdfast.Hold, _ error) {
+func readBasket(c *Call, in *pagedata.BasketRequest) (none holdfast.Hold, _ error) {
 	id, err := holdfast.ParseHoldID(in.Hold)
 	if err != nil {
 		return none, nil
@@ -80,8 +80,13 @@ func readBasket(c *Call, in *organizer.HoldRef) (none holdfast.Hold, _ error) {
 		return none, nil
 	case err != nil, h.State != holdfast.HoldHeld, h.Buyer != id.StaffBuyer():
 		return none, err
+	case !in.WithoutFees:
+		return h, nil
 	}
-	return h, nil
+	quote, err := c.quoteWithoutFees(h.ID)
+	h.Tickets = quote.Tickets
+	h.OrderFee = quote.OrderFee
+	return h, err
 }
 
 func isNameTaken(c *Call, in *pagedata.NameRequest) (bool, error) {

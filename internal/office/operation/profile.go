@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -57,7 +58,7 @@ func (m mistakes) err() error {
 }
 
 // text returns what someone typed without control characters, apart from line breaks.
-func (m *mistakes) text(field, typed string, bytesMax int) string {
+func (m *mistakes) text(field, typed string, charactersMax int) string {
 	text := strings.TrimSpace(strings.Map(func(r rune) rune {
 		switch {
 		case r == '\r':
@@ -67,8 +68,8 @@ func (m *mistakes) text(field, typed string, bytesMax int) string {
 		}
 		return r
 	}, typed))
-	if len(text) > bytesMax {
-		m.add(field, "this is too long: shorten it by %d characters", len([]rune(text[bytesMax:])))
+	if excess := utf8.RuneCountInString(text) - charactersMax; excess > 0 {
+		m.add(field, "this is too long: shorten it by %d characters", excess)
 	}
 	return text
 }
@@ -140,14 +141,14 @@ func updateProfile(c *Call, in *organizer.ProfileUpdate) (organizer.Profile, err
 func editProfile(cmd *command.PutProfile, in *organizer.ProfileUpdate) error {
 	var m mistakes
 	p := &cmd.Profile
-	lines := func(field, typed string) string { return m.text(field, typed, organization.TextBytesMax) }
+	lines := func(field, typed string) string { return m.text(field, typed, organization.TextMax) }
 	for _, f := range []struct {
 		name      string
 		given, to *string
 		clean     func(field, typed string) string
 	}{
 		{"name", in.Name, &p.Name, func(field, typed string) string {
-			return m.text(field, strings.Join(strings.Fields(typed), " "), organization.NameBytesMax)
+			return m.text(field, strings.Join(strings.Fields(typed), " "), organization.NameMax)
 		}},
 		{"colour", in.Colour, &p.Colour, func(field, typed string) string {
 			colour, ok := brand.ParseColour(typed)

@@ -70,5 +70,5 @@ func (c *Call) moveAnswers(o *report.Order, cmd *command.ReseatOrder) error {
 		return nil
 	}
 	o.Person.Answers, _ = person.NewAnswers(answers) // cannot fail: the total size is unchanged
-	return c.storeBuyer(o.ID, o.Person)
+	return c.storeBuyer(o.ID.Hold(), o.Person)
 }

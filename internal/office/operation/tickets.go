@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/orderjson"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
@@ -35,12 +36,15 @@ func (c *Call) giveOutTickets(
 	}
 	summary := ordersummary.New(o.Order, c.Event.Spec, c.Event.Layout)
 	holder := ticket.Holder{Person: o.Person}
+	var b *brand.Brand
 	if language != nil {
-		b, _ := c.Brands.Of(c, c.Event.Spec.Organization) // a ticket is good without translations
+		b, _ = c.Brands.Of(c, c.Event.Spec.Organization) // a ticket is good without translations
 		summary = summary.WithTexts(b.Spec(language(o), summary.Spec))
 		holder.Translate = func(choice string) string { return b.Text(language(o), choice) }
 	}
 	set = ticket.For(summary, holder, ticket.Codes(signer, summary))
+	set.Brand = b
+	set.Picture = func() ([]byte, error) { return c.DataClient.Picture(c, c.Event.EventRef) }
 	if len(set.Usable()) > 0 {
 		if err := c.send(&command.GiveOutTickets{Order: o.ID}); err != nil {
 			return o, ticket.Set{}, err
@@ -63,8 +67,12 @@ func getTickets(c *Call, in *organizer.OrderRef) (organizer.Tickets, error) {
 	return out, nil
 }
 
-func printTickets(c *Call, in *organizer.PrintRequest) (organizer.File, error) {
-	language, err := c.printLanguage(in)
+func printTickets(c *Call, in *organizer.TicketsPrintRequest) (organizer.File, error) {
+	paper, err := ticket.ParsePaper(in.Paper)
+	if err != nil {
+		return organizer.File{}, err
+	}
+	language, err := c.printLanguage(&in.PrintRequest)
 	if err != nil {
 		return organizer.File{}, err
 	}
@@ -75,7 +83,7 @@ func printTickets(c *Call, in *organizer.PrintRequest) (organizer.File, error) {
 	if err := c.takeTurn(budget.PDF, 0); err != nil {
 		return organizer.File{}, err
 	}
-	file, err := cmp.Or(c.Printer, new(ticket.Printer)).PDF(set, language(o))
+	file, err := c.Printer.PDF(set, paper, language(o))
 	return pdfFile(set.FileName(), file), err
 }
 

@@ -28,7 +28,7 @@ var (
 	// Order reads an order with its buyer.
 	Order = define[organizer.OrderRef, LinkedOrder]("order", organizer.OrderReaders)
 	// Basket reads an open hold of the box office. It is zero if there is none, or if that has ended or is sold.
-	Basket = define[organizer.HoldRef, holdfast.Hold]("basket", organizer.SeatManagers)
+	Basket = define[BasketRequest, holdfast.Hold]("basket", organizer.SeatManagers)
 	// File reads the file of an event, or of its show, as organizer.ExportEvent would write it.
 	File = define[organizer.EventRef, VersionedFile]("file", organizer.Owners)
 	// NameTaken reports whether a new event cannot have a name.
@@ -89,3 +89,9 @@ func unlimited[In, Out any](op organizer.Operation[In, Out]) organizer.Operation
 
 // All returns the rows of this package. The caller must not modify them.
 func All() []*organizer.Row { return table }
+
+// BasketRequest names a hold, and says how it is priced.
+type BasketRequest struct {
+	organizer.HoldRef
+	WithoutFees bool
+}

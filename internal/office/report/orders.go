@@ -186,7 +186,7 @@ func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 				e.Spec.Tiers[t.Tier].Name, priceType)
 			rows = append(rows, o.appendAnswers(append(cells, o.holderCells(t)...), e, seats))
 		}
-		for _, kind := range []holdfast.LedgerPartKind{holdfast.PartOrderFee, holdfast.PartKeptFees, holdfast.PartCredit} {
+		for _, kind := range partsWithoutTicket {
 			var sold holdfast.Amounts
 			if kind == holdfast.PartOrderFee {
 				sold = o.OrderFee
@@ -201,6 +201,9 @@ func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	columns := slices.Concat(buyerColumns, ticketColumns, amountColumns, holderColumns, answerColumns(e))
 	return sheet.Table{Name: "Tickets", Columns: columns, Rows: rows}
 }
+
+var partsWithoutTicket = []holdfast.LedgerPartKind{holdfast.PartOrderFee, holdfast.PartKeptFees, holdfast.PartCredit,
+	holdfast.PartRounding}
 
 var holderColumns = []string{"holder", "holder_name", "holder_mail"}
 
@@ -222,10 +225,10 @@ func answerColumns(e *view.Event) (columns []string) {
 	return columns
 }
 
-// appendAnswers appends one cell per checkout question to row. It includes the buyer's answers for the order as a whole
-// and for the given seats.
+// appendAnswers appends one cell per checkout question to row. It includes the buyer's answers for the order as a whole,
+// and the holders' for the given seats.
 func (o *Order) appendAnswers(row []any, e *view.Event, seats []holdfast.SeatIndex) []any {
-	answers := o.Person.Answers.List(seats)
+	answers := person.AnswersOf(&o.Order, seats, o.Person, o.Holders)
 	for _, q := range e.Spec.AllQuestions() {
 		var values []string
 		for _, a := range answers {

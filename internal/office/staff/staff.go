@@ -69,7 +69,7 @@ const (
 )
 
 // Compile-time check: a sign-in covers its link and the session that follows.
-const _ = uint(organization.SignInLife - identity.StaffTokenLife - sessionLifetime)
+const _ = uint(organization.SignInLifeMs*time.Millisecond - identity.StaffTokenLife - sessionLifetime)
 
 // Each token is signed together with its purpose, so that one kind of token cannot be used as another.
 const (
@@ -158,7 +158,7 @@ func (s *Service) NewSession(ctx context.Context, mail string) (Session, error) 
 func (s *Service) beginSignIn(mail string) signedState {
 	var id [16]byte
 	_, _ = rand.Read(id[:]) // crypto/rand does not fail
-	last := s.Now().Add(organization.SignInLife)
+	last := s.Now().Add(organization.SignInLifeMs * time.Millisecond)
 	return signedState{Mail: strings.ToLower(mail), SignIn: id[:], LastMs: last.UnixMilli()}
 }
 

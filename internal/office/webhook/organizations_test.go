@@ -41,6 +41,7 @@ func newAcme(t *testing.T) *acme {
 		Transfers: eventspec.Handover{Enabled: true}, Resale: eventspec.Handover{Enabled: true},
 		Tiers:    []eventspec.Tier{{Name: "seat"}},
 		Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 2}}})
+	must(t, Subscribe(t.Context(), a.client, "acme"))
 	hold, err := a.client.Hold(t.Context(), client.HoldRequest{Event: a.event, Buyer: holdfast.BuyerID{1},
 		Selections: []client.Selection{client.SeatIndexes{0, 1}}})
 	must(t, err)

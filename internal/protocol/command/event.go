@@ -2,6 +2,7 @@ package command
 
 import (
 	"cmp"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -49,7 +50,7 @@ func (c *PostponeEvent) Validate() error {
 	}
 	return cmp.Or(c.Doors.Validate("doors"), c.Starts.Validate("starts"), c.Ends.Validate("ends"),
 		inRange("refund-until", c.RefundUntilMs, 0, eventspec.InstantMsMax),
-		validLines("text", c.Text, 0, holdfast.MessageTextBytesMax))
+		validMessage(c.Text, 0))
 }
 
 // AuditValues shows each time as it was written, or else in UTC.
@@ -87,7 +88,7 @@ type CancelEvent struct {
 }
 
 func (c *CancelEvent) Validate() error {
-	return validLines("text", c.Text, 0, holdfast.MessageTextBytesMax)
+	return validMessage(c.Text, 0)
 }
 
 // MailHolders mails the organizer's own words to each person who holds a ticket of the event.
@@ -99,8 +100,12 @@ type MailHolders struct {
 }
 
 func (c *MailHolders) Validate() error {
-	return cmp.Or(validText("subject", c.Subject, 1, holdfast.MessageSubjectBytesMax),
-		validLines("text", c.Text, 1, holdfast.MessageTextBytesMax))
+	return cmp.Or(validLabel("subject", c.Subject, 1, holdfast.MessageSubjectMax), validMessage(c.Text, 1))
+}
+
+// validMessage checks an organizer's text for buyers, of at least so many characters.
+func validMessage(text string, least int) error {
+	return validLabel("text", strings.ReplaceAll(text, "\n", " "), least, holdfast.MessageTextMax)
 }
 
 // DeleteEvent deletes an unused draft. AssignEvent then frees its name.

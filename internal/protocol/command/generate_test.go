@@ -78,7 +78,8 @@ func result(t *rapid.T) command.Result {
 			OtherDoor: "South", Verdict: holdfast.ScanAlreadyIn,
 			Ticket: holdfast.TicketRef{Order: 1, Number: 2, Event: 4, Check: 5, Version: 6}, Seat: 7, Type: 8,
 			At: holdfast.WallTime(9), OtherAt: holdfast.WallTime(10), Out: maybe("out"), Offline: maybe("offline"),
-			Undone: maybe("undone"), Conflict: maybe("conflict"), Known: maybe("known")}
+			Undone: maybe("undone"), Conflict: maybe("conflict"), Known: maybe("known"), Earlier: maybe("earlier"),
+			GivenUp: maybe("given up"), InvoiceOpen: maybe("invoice open")}
 	}
 	if maybe("has hold") {
 		r.Hold = id16(t, "hold")

@@ -94,7 +94,7 @@ var table = [256]row{
 	109: define[WithdrawReturn]("withdraw_return", frontends, 0),
 
 	78: define[PutPerson]("put_person", frontends, preparatory),
-	92: define[CorrectPerson]("correct_person", owners|role.BoxOffice|role.Support, audited),
+	92: define[CorrectPerson]("correct_person", owners|role.BoxOffice|role.Support, audited|keyed),
 	79: define[ErasePerson]("erase_person", settlement, audited),
 
 	64: define[AssignEvent]("assign_event", owners, directory|long),

@@ -70,8 +70,9 @@ func (c *PutProfile) Validate() error {
 }
 
 func validDefaults(d *organization.Defaults) (err error) {
-	for _, text := range []string{d.SellerName, d.SellerAddress, d.SellerTaxID, d.TaxPercent, d.TaxPercentFees,
-		d.TaxPercentExtras, d.Currency, d.FeeName, d.FeePerSeat, d.FeePerOrder, d.FeePercent, d.Terms, d.TermsURL} {
+	for _, text := range []string{d.SellerName, d.SellerAddress, d.SellerTaxID, d.SellerPayTo, d.TaxPercent,
+		d.TaxPercentFees, d.TaxPercentExtras, d.Currency, d.FeeName, d.FeePerSeat, d.FeePerOrder, d.FeePercent, d.Terms,
+		d.TermsURL} {
 		err = cmp.Or(err, validText("defaults", text, 0, organization.DefaultBytesMax))
 	}
 	return err

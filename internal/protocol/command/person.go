@@ -22,6 +22,9 @@ type CorrectPerson struct {
 	Order  holdfast.OrderID `cbor:"1,keyasint,omitzero"`
 	// Ciphertext: the encrypted data, 1 to PersonBytesMax bytes.
 	Ciphertext []byte `cbor:"2,keyasint,omitempty" audit:"secret"`
+	// Mail does what MailOrder does with MailHash, in the same step, so that no other correction comes between.
+	Mail     bool              `cbor:"3,keyasint,omitzero"`
+	MailHash holdfast.MailHash `cbor:"4,keyasint,omitzero" audit:"secret"`
 }
 
 func (c *CorrectPerson) Validate() error {

@@ -27,7 +27,7 @@ func (c *OfferTicket) Validate() error {
 	if !c.Transfer.Hold().IsTransfer() {
 		return malformed("transfer", "%s is not the id of a transfer", c.Transfer)
 	}
-	return cmp.Or(validTicket(c.Ticket), inRange("person", len(c.Person), 0, holdfast.HolderBytesMax))
+	return cmp.Or(validTicket(c.Ticket), inRange("person", len(c.Person), 0, holdfast.PersonBytesMax))
 }
 
 // WithdrawOffer ends an offer that is not accepted, and deletes the friend's address.
@@ -47,7 +47,7 @@ type AcceptTicket struct {
 }
 
 func (c *AcceptTicket) Validate() error {
-	return inRange("person", len(c.Person), 0, holdfast.HolderBytesMax)
+	return inRange("person", len(c.Person), 0, holdfast.PersonBytesMax)
 }
 
 // RecallTicket gives a ticket that was passed on back to the order's buyer, with a new code. Staff use it if a ticket

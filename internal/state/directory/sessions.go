@@ -76,7 +76,7 @@ func (m *Machine) endSession(s organization.Session) holdfast.Outcome {
 func (m *Machine) endSessionsWithoutRole(mail string) {
 	hasRole := slices.ContainsFunc(m.users, func(u organization.Member) bool { return u.Mail == mail })
 	if !hasRole && organization.IsPerson(mail) {
-		m.endSession(organization.Session{Mail: mail, UntilMs: m.wallMs + organization.SignInLife.Milliseconds() - 1})
+		m.endSession(organization.Session{Mail: mail, UntilMs: m.wallMs + organization.SignInLifeMs - 1})
 	}
 }
 

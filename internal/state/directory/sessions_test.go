@@ -51,7 +51,7 @@ func TestTheLastRemovalEndsASessionForGood(t *testing.T) {
 		m.putUser(holdfast.User{Organization: name, Mail: "anna@example.org", Role: role}, "operator/otto")
 	}
 	signIn := func() organization.Session {
-		until := m.wallMs + organization.SignInLife.Milliseconds()
+		until := m.wallMs + organization.SignInLifeMs
 		return organization.Session{Mail: "anna@example.org", ID: [16]byte{1}, UntilMs: until}
 	}
 	put("acme", holdfast.RoleViewer)

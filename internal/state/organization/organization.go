@@ -7,7 +7,7 @@ package organization
 import (
 	"slices"
 	"strings"
-	"time"
+	"unicode/utf8"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -37,6 +37,7 @@ type Defaults struct {
 	SellerName    string `cbor:"1,keyasint,omitzero"`
 	SellerAddress string `cbor:"2,keyasint,omitzero"`
 	SellerTaxID   string `cbor:"3,keyasint,omitzero"`
+	SellerPayTo   string `cbor:"16,keyasint,omitzero"`
 
 	TaxPercent       string `cbor:"4,keyasint,omitzero"`
 	TaxPercentFees   string `cbor:"5,keyasint,omitzero"`
@@ -124,8 +125,8 @@ type Session struct {
 	UntilMs int64    `cbor:"3,keyasint,omitzero"` // when all its tokens have expired, in Unix milliseconds
 }
 
-// SignInLife is the time from the start of a sign-in to Session.UntilMs: that of its link, and then of its session.
-const SignInLife = 36 * time.Hour
+// SignInLifeMs is the time from the start of a sign-in to Session.UntilMs: that of its link, and then of its session.
+const SignInLifeMs = 36 * 3_600_000
 
 // Invitation offers a role to the person with a mail address. It has no secret: the person answers with the signed
 // link in its mail, or after signing in.
@@ -185,10 +186,12 @@ type Delivery struct {
 
 // Limits for one organization.
 const (
-	NameBytesMax         = 100
-	TextBytesMax         = 1000
+	NameMax              = 100  // characters
+	TextMax              = 1000 // characters
+	NameBytesMax         = utf8.UTFMax * NameMax
+	TextBytesMax         = utf8.UTFMax * TextMax
 	URLBytesMax          = 1000
-	DefaultBytesMax      = 255 // of each text of Defaults
+	DefaultBytesMax      = 1000 // of each text of Defaults
 	LogoBytesMax         = 128 << 10
 	TranslationBytesMax  = 24 << 10 // of an original, and of its translation; an event's description must fit
 	TranslationsBytesMax = 512 << 10

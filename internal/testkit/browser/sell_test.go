@@ -19,7 +19,7 @@ func TestDashboardSellsAtTheCounter(t *testing.T) {
 		t.Helper()
 		v.until(tickets+" tickets in the basket", `!document.querySelector('[aria-busy]') &&
 			document.querySelectorAll('#basket [name=remove]').length === `+tickets+` &&
-			document.querySelectorAll('.seatmap :checked').length === `+tickets)
+			document.querySelector('#basket').dataset.seats.split('x').length - 1 === `+tickets)
 	}
 	v.do("ask for two seats", chromedp.KeyEvent("2"+kb.Enter))
 	basketHas("2")
@@ -37,9 +37,18 @@ func TestDashboardSellsAtTheCounter(t *testing.T) {
 	v.check("sell-sold")
 
 	// Three quick clicks, of which the last takes back the first.
+	v.until("the map is drawn", `!!document.querySelector('#hall[data-ready]')`)
+	v.eval("go to the map", `document.querySelector('.plan').focus()`)
+	v.do("go to a seat", chromedp.KeyEvent(kb.Enter))
+	v.until("seats can be pressed", `document.querySelectorAll('.plan .seat.free').length > 1`)
+	if name := eval[string](v, `document.querySelector('.plan .seat.free').ariaLabel`); !strings.Contains(name, ", seat ") ||
+		!strings.Contains(name, ".00") {
+		t.Errorf("a seat is called %q", name)
+	}
 	v.eval("click seats",
-		`{ const [a, b] = document.querySelectorAll('.seatmap input:enabled'); a.click(); b.click(); a.click() }`)
+		`{ const [a, b] = document.querySelectorAll('.plan .seat.free'); a.click(); b.click(); a.click() }`)
 	basketHas("1")
+	v.check("sell-map")
 	v.eval("click twice",
 		`{ const card = document.querySelector('[value=card]'); card.click(); setTimeout(() => card.click(), 5) }`)
 	v.untilText("the sale is confirmed", "#sold", "Card")

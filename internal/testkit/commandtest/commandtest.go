@@ -25,6 +25,10 @@ func Of(kind command.Kind, seed uint64) command.Command {
 	for range 20_000 {
 		c := kind.New()
 		fill(reflect.ValueOf(c).Elem(), random, oneOf(random, 0.2, 0.7))
+		if sale, ok := c.(*command.Sell); ok && !sale.SaleKind.ByStaff() { // else few sales by payment would be valid
+			sale.WithoutFees = false
+			sale.InvoiceOpen = false
+		}
 		if !kind.CanHaveKey() && !kind.IsPreparatory() {
 			c.Head().IdempotencyKey = holdfast.IdempotencyKey{}
 		}

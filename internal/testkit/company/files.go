@@ -87,7 +87,6 @@ func (b *builder) planEverything(days []int) {
 	s.seated = math.MaxInt
 	at := func(day int) string { return local(b.day(day, 10, 0)) }
 	b.announce(s, -50, b.describe(s, "promos: [{code: "+PromoCode+", percent: 10}]")+fmt.Sprintf(`embed: ["https://www.harbour-theatre.example"]
-notify: true
 rules: {seats_per_hold: 6, seats_per_buyer: 12, no_orphans: true}
 waitlist: {offer: 1h}
 resale: {enabled: true, until_hours_before: 2}

@@ -344,7 +344,8 @@ func (d *driver) putPerson(t *dice, h command.Header, e *modelEvent) command.Com
 }
 
 func (d *driver) correctPerson(t *dice, h command.Header, e *modelEvent) command.Command {
-	return &command.CorrectPerson{Header: h, Order: d.holdOf(t, e, isOrder).id.Order(), Ciphertext: drawPerson(t)}
+	return &command.CorrectPerson{Header: h, Order: d.holdOf(t, e, isOrder).id.Order(), Ciphertext: drawPerson(t),
+		Mail: often(t, "mail", 1, 2), MailHash: drawMail(t)}
 }
 
 func (d *driver) erasePerson(t *dice, h command.Header, e *modelEvent) command.Command {

@@ -24,6 +24,9 @@ func (m *model) correctPerson(e *modelEvent, c *command.CorrectPerson) holdfast.
 	}
 	e.persons[c.Order.Hold()] = c.Ciphertext
 	m.callWebhook(m.findOrder(e, c.Order), modelEffect{reason: holdfast.NotificationDetailsChanged})
+	if c.Mail {
+		m.mailOrder(e, &command.MailOrder{Header: c.Header, Order: c.Order, MailHash: c.MailHash})
+	}
 	return holdfast.OK
 }
 

@@ -87,7 +87,7 @@ func Any(t *rapid.T) eventspec.Spec {
 	text := rapid.StringMatching(`[A-Za-zäß ]{0,60}`)
 	if rapid.Bool().Draw(t, "seller") {
 		s.Seller = eventspec.Seller{Name: text.Draw(t, "seller's name"), Address: text.Draw(t, "seller's address"),
-			TaxID: text.Draw(t, "tax id")}
+			TaxID: text.Draw(t, "tax id"), PayTo: text.Draw(t, "pay to"), InvoiceDays: rapid.Uint8().Draw(t, "invoice days")}
 	}
 	s.Embed = rapid.SampledFrom([][]string{nil, {"any"}, {"https://*.a.example", "http://b.example:81"}}).
 		Draw(t, "embed")

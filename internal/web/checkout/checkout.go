@@ -26,6 +26,7 @@ type Service struct {
 type BuyerDetails struct {
 	Mail, Name, PromoCode, Language string
 	Answers                         map[string]string // answers to the organizer's questions, keyed by AnswerKey
+	Billing                         person.Billing
 
 	// OnPromoAccepted is an optional callback, which Begin calls if PromoCode is right or empty. The frontend allows
 	// only a few wrong guesses, and counts each code as one until this callback runs.

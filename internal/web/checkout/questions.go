@@ -20,17 +20,21 @@ import (
 const AnswerFieldPrefix = "answers."
 
 // AnswerKey returns the key under which a request carries the answer to a checkout question. For a per-order question
-// it is the question's name, such as "terms". A per-ticket question also gets the seat index, as in "guest.17".
+// it is the question's name, such as "terms". A per-ticket question also gets the seat index, as in "guest.17",
+// unless a friend answers it.
 func AnswerKey(question string, seat holdfast.SeatIndex) string {
-	if seat == person.WholeOrder {
+	if seat == person.WholeOrder || seat == person.OwnTicket {
 		return question
 	}
 	return fmt.Sprintf("%s.%d", question, seat)
 }
 
+// Asked yields questions, each with the seat that it is about.
+type Asked = iter.Seq2[eventspec.Question, holdfast.SeatIndex]
+
 // Questions yields the checkout questions that a buyer of the given seats must be asked. Per-ticket questions come
 // first, each with the ticket's seat. Per-order questions follow, with person.WholeOrder in place of a seat.
-func Questions(event *view.Event, seats []holdfast.SeatIndex) iter.Seq2[eventspec.Question, holdfast.SeatIndex] {
+func Questions(event *view.Event, seats []holdfast.SeatIndex) Asked {
 	return func(yield func(eventspec.Question, holdfast.SeatIndex) bool) {
 		for _, seat := range append(event.Layout.Tickets(seats), person.WholeOrder) {
 			for _, q := range event.Spec.Questions {
@@ -42,12 +46,33 @@ func Questions(event *view.Event, seats []holdfast.SeatIndex) iter.Seq2[eventspe
 	}
 }
 
-// CheckAnswers validates a buyer's answers to the checkout questions for the given seats. values is keyed by AnswerKey.
-// A bad answer yields an error of kind holdfast.Invalid, which names the field but does not quote the answer.
-func CheckAnswers(event *view.Event, seats []holdfast.SeatIndex, values map[string]string) (person.Answers, error) {
+// FriendQuestions yields the questions for someone who accepts a ticket, each with person.OwnTicket in place of a seat.
+func FriendQuestions(event *view.Event, t holdfast.Ticket) Asked {
+	return func(yield func(eventspec.Question, holdfast.SeatIndex) bool) {
+		for q, seat := range Questions(event, []holdfast.SeatIndex{t.Seat}) {
+			if seat != person.WholeOrder && !yield(q, person.OwnTicket) {
+				return
+			}
+		}
+	}
+}
+
+// FormAnswers reads the answers from a form, for CheckAnswers.
+func FormAnswers(asked Asked, form func(field string) string) map[string]string {
+	values := map[string]string{}
+	for q, seat := range asked {
+		key := AnswerKey(q.Name, seat)
+		values[key] = form(AnswerFieldPrefix + key)
+	}
+	return values
+}
+
+// CheckAnswers validates the answers to questions. values is keyed by AnswerKey. A bad answer yields an error of kind
+// holdfast.Invalid, which names the field but does not quote the answer.
+func CheckAnswers(asked Asked, values map[string]string) (person.Answers, error) {
 	var list []person.Answer
 	recognized := 0
-	for q, seat := range Questions(event, seats) {
+	for q, seat := range asked {
 		value, given := values[AnswerKey(q.Name, seat)]
 		if given {
 			recognized++

@@ -79,7 +79,7 @@ func (s *Service) MailHash(organization, address string) holdfast.MailHash {
 func (s *Service) encryptDetails(
 	ctx context.Context, e *view.Event, h *holdfast.Hold, details BuyerDetails,
 ) ([]byte, error) {
-	answers, err := CheckAnswers(e, h.Seats, details.Answers)
+	answers, err := CheckAnswers(Questions(e, h.Seats), details.Answers)
 	switch {
 	case err != nil:
 		return nil, err
@@ -95,6 +95,7 @@ func (s *Service) encryptDetails(
 		Mail:     details.Mail,
 		Language: details.Language,
 		Answers:  answers,
+		Billing:  details.Billing,
 	})
 	if err != nil {
 		return nil, err

@@ -1,11 +1,14 @@
 package checkouthttp
 
 import (
+	"errors"
 	"net/http"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
@@ -13,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -22,7 +26,8 @@ type CheckoutRequest struct {
 	Method string `json:"method,omitempty" jsonschema:"enum=card"` // optional: there is no other method yet
 	Promo  string `json:"promo,omitempty"`                         // promotion code
 	// By the name of the question, for a ticket with the index of its seat: guest.17. A consent is yes.
-	Answers map[string]string `json:"answers,omitempty"`
+	Answers map[string]string  `json:"answers,omitempty"`
+	Billing *organizer.Billing `json:"billing,omitempty"` // asks for an invoice with this addressee
 }
 
 // CheckoutResponse describes the started payment or, if the total is zero, the completed order.
@@ -58,15 +63,23 @@ func (body *CheckoutRequest) buyer(l *locale.Locale) (checkout.BuyerDetails, err
 	switch {
 	case err != nil:
 		return checkout.BuyerDetails{}, err
-	case strings.TrimSpace(body.Name) == "" || len(body.Name) > 200:
-		return checkout.BuyerDetails{}, apierror.InvalidInput("name", "name_invalid", "a name of 1 to 200 bytes")
+	case strings.TrimSpace(body.Name) == "" || utf8.RuneCountInString(body.Name) > 200:
+		return checkout.BuyerDetails{}, apierror.InvalidInput("name", "name_invalid", "a name of 1 to 200 characters")
 	case body.Method != "" && body.Method != "card":
 		return checkout.BuyerDetails{}, apierror.Invalid("method", "only card is supported")
 	case len(body.Promo) > 64:
 		return checkout.BuyerDetails{}, apierror.InvalidInput("promo", "promo_too_long",
 			"a code of at most 64 bytes")
 	}
+	var billing person.Billing
+	if body.Billing != nil {
+		billing, err = person.CleanBilling(person.Billing(*body.Billing))
+	}
+	if invalid, ok := errors.AsType[*holdfast.Error](err); ok {
+		return checkout.BuyerDetails{}, apierror.InvalidInput(invalid.Field, "billing_invalid", invalid.Message)
+	}
 	return checkout.BuyerDetails{
+		Billing:   billing,
 		Mail:      address,
 		Name:      body.Name,
 		PromoCode: body.Promo,

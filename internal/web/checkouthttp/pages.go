@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/payment"
@@ -98,6 +98,9 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 	if v.State == page.CheckoutDetails {
 		v.Extras = present.Extras(p, h.Seats)
 		v.Questions = questions(p, &v)
+		if quote.Total.AmountMinor > 0 && s.cfg.Checkout.Vault != nil {
+			v.Billing = billingFields(p, v.Errors)
+		}
 		v.Hold.Seats = shop.WithPriceTypeChoices(p, h,
 			slices.DeleteFunc(v.Hold.Seats, func(s page.Seat) bool { return s.Extra }))
 	}
@@ -143,7 +146,12 @@ func (s *Service) checkoutForm(p *server.PageRequest) error {
 		Promo: p.PostFormValue("promo"),
 	}
 	v := page.CheckoutView{State: page.CheckoutDetails, Mail: body.Mail, Name: body.Name, Promo: body.Promo}
-	body.Answers = answers(p, h.Seats)
+	body.Answers = checkout.FormAnswers(checkout.Questions(p.View.Event, h.Seats), p.PostFormValue)
+	body.Billing = &organizer.Billing{
+		Name:    p.PostFormValue("billing.name"),
+		Address: p.PostFormValue("billing.address"),
+		TaxID:   p.PostFormValue("billing.tax_id"),
+	}
 	h, changed, err := s.changePriceTypes(p, h)
 	if extras := changedExtras(p, h.Seats); err == nil && len(extras) > 0 {
 		h, err = s.cfg.Shop.SetExtras(p, h, extras)
@@ -190,16 +198,6 @@ func changedExtras(p *server.PageRequest, units []holdfast.SeatIndex) map[string
 	return changed
 }
 
-// answers reads the buyer's answers to the organizer's questions from the submitted checkout form.
-func answers(p *server.PageRequest, units []holdfast.SeatIndex) map[string]string {
-	values := map[string]string{}
-	for q, seat := range checkout.Questions(p.View.Event, units) {
-		key := checkout.AnswerKey(q.Name, seat)
-		values[key] = p.PostFormValue(checkout.AnswerFieldPrefix + key)
-	}
-	return values
-}
-
 // questions returns the fields for the event's questions, with what the buyer has entered so far.
 func questions(p *server.PageRequest, v *page.CheckoutView) (groups []page.QuestionGroup) {
 	var units []holdfast.SeatIndex
@@ -215,21 +213,22 @@ func questions(p *server.PageRequest, v *page.CheckoutView) (groups []page.Quest
 			}
 			groups = append(groups, group)
 		}
-		field := checkout.AnswerFieldPrefix + checkout.AnswerKey(q.Name, seat)
 		group := &groups[len(groups)-1]
-		group.Questions = append(group.Questions, page.Question{
-			Field:     field,
-			Label:     q.Label,
-			URL:       q.URL,
-			Choices:   q.Choices,
-			Translate: func(choice string) string { return p.Brand.Text(p.Locale, choice) },
-			Consent:   q.Kind == eventspec.AskConsent,
-			Required:  q.Required,
-			Value:     p.PostFormValue(field),
-			Error:     v.Errors[field],
-		})
+		group.Questions = append(group.Questions, present.Question(p, q, seat, v.Errors))
 	}
 	return groups
+}
+
+// billingFields returns the fields for the addressee of an invoice, with what the buyer has entered so far.
+func billingFields(p *server.PageRequest, wrong map[string]string) []page.Question {
+	field := func(name, label string, required bool) page.Question {
+		return page.Question{Field: name, Label: label, Required: required, Value: p.PostFormValue(name), Error: wrong[name]}
+	}
+	return []page.Question{
+		field("billing.name", p.Locale.Text("Company or name"), true),
+		field("billing.address", p.Locale.Text("Postal address"), true),
+		field("billing.tax_id", p.Locale.Text("VAT or tax number"), false),
+	}
 }
 
 func (s *Service) beginFormPayment(

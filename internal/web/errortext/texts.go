@@ -76,6 +76,7 @@ var texts = map[string]string{
 
 	// The checkout form.
 	"name_invalid":        locale.Message("Please enter your name, with at most 200 characters."),
+	"billing_invalid":     locale.Message("An invoice needs a name and an address, each of at most 200 characters."),
 	"promo_too_long":      locale.Message("This code is too long."),
 	"answer_missing":      locale.Message("Please answer this question."),
 	"consent_missing":     locale.Message("Please tick this box to continue."),

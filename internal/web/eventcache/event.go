@@ -79,7 +79,7 @@ type settings struct {
 }
 
 func newSettings(event view.Event, now time.Time) *settings {
-	s := &settings{Event: event, geometry: newGeometry(event, now.UnixMilli()), original: event}
+	s := &settings{Event: event, geometry: NewGeometry(event, now.UnixMilli()), original: event}
 	nowMs := now.UnixMilli()
 	spec := &s.Event.Spec
 	s.phase = spec.PhaseAt(nowMs)

@@ -206,7 +206,7 @@ type SeatRun struct {
 	Count int                `json:"count"`
 }
 
-func newGeometry(event view.Event, nowMs int64) *Geometry {
+func NewGeometry(event view.Event, nowMs int64) *Geometry {
 	spec := &event.Spec
 	units := spec.Units()
 	g := &Geometry{

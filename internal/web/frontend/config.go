@@ -258,8 +258,10 @@ func setDefault[T int | float64](limit *T, value T) {
 
 // Size limits for a single request.
 const (
-	bodyBytesMax   int64 = 16 << 10
-	headerBytesMax       = 16 << 10
+	bodyBytesMax int64 = 16 << 10
+	// eventFormBytesMax has room for the longest mail to buyers, in any script and URL-encoded.
+	eventFormBytesMax int64 = 64 << 10
+	headerBytesMax          = 16 << 10
 )
 
 // ConnsMaxDefault is the default of Limits.ConnsMax.

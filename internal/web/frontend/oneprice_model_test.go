@@ -94,8 +94,7 @@ tiers:
 	if t.promoRate > 0 {
 		promo = "percent: " + percent(t.promoRate)
 	}
-	fmt.Fprintf(&b, `notify: true
-checkout:
+	fmt.Fprintf(&b, `checkout:
   mode: test
   account: acct_sandbox
   promos: [{code: SAVE, %s}]

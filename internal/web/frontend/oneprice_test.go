@@ -115,6 +115,24 @@ type followedOrder struct {
 	changed       bool  // there is a new mail and a new webhook
 	lastRefund    int64 // what they should say was refunded; 0 if they are about something else
 	lastTickets   []int
+	rounding      books // see readRounding
+}
+
+func (o *followedOrder) books() books { return o.wantedOrder.books().plus(o.rounding, 1) }
+
+// readRounding adopts what the credit notes of an order have moved between net and tax. The reference model checks how
+// much that is, and this test that every report has it.
+func (w *priceWorld) readRounding(e *pricedEvent, o *followedOrder) {
+	order, err := w.g.client.GetOrder(w.t.Context(), e.ref, o.id)
+	must(w.t, err)
+	o.rounding = books{}
+	for _, entry := range order.Entries {
+		for _, part := range entry.Parts {
+			if part.Kind == holdfast.PartRounding {
+				o.rounding = o.rounding.plus(books{fees: part.Amounts.FeesMinor, tax: part.Amounts.Tax()}, 1)
+			}
+		}
+	}
 }
 
 type priceWebhook struct {
@@ -211,12 +229,10 @@ func (w *priceWorld) awaitSettings(e *pricedEvent) {
 
 // day acts on each event, waits for the background work, checks everything, and goes on to the next day.
 func (w *priceWorld) day(act func(*pricedEvent)) {
+	before := map[*pricedEvent]books{}
 	for _, e := range w.events {
-		before := e.books()
+		before[e] = e.books()
 		act(e)
-		if change := e.books().plus(before, -1); change != (books{}) {
-			e.days[w.now.Format(time.DateOnly)] = change
-		}
 	}
 	for _, e := range w.events {
 		until(w.t, "the outbox is empty", func() bool {
@@ -232,6 +248,10 @@ func (w *priceWorld) day(act func(*pricedEvent)) {
 		codes := map[string]string{}
 		for _, o := range e.orders {
 			codes[o.id.String()] = w.checkOrder(e, o)
+			w.readRounding(e, o)
+		}
+		if change := e.books().plus(before[e], -1); change != (books{}) {
+			e.days[w.now.Format(time.DateOnly)] = change
 		}
 		w.checkReports(e, codes)
 		if w.t.Failed() {

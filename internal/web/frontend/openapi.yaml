@@ -998,6 +998,15 @@ components:
         method: {type: string, enum: [card], description: 'optional: there is no other method yet'}
         promo: {type: string, description: promotion code}
         answers: {additionalProperties: {type: string}, type: object, description: 'By the name of the question, for a ticket with the index of its seat: guest.17. A consent is yes.'}
+        billing:
+          properties:
+            name: {type: string, description: of a company or a person}
+            address: {type: string}
+            tax_id: {type: string, description: such as a VAT number}
+          additionalProperties: false
+          type: object
+          required: [name, address]
+          description: asks for an invoice with this addressee
       additionalProperties: false
       type: object
       required: [mail, name]
@@ -1110,6 +1119,7 @@ components:
     Accept:
       properties:
         name: {type: string, description: is printed on the ticket}
+        answers: {additionalProperties: {type: string}, type: object, description: 'The answers to the event''s questions for each ticket, by the name of the question. A consent is yes.'}
       additionalProperties: false
       type: object
       required: [name]

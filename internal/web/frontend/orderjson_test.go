@@ -44,7 +44,6 @@ tiers: [{name: all, price: "20.00"}]
 sections: [{name: Stalls, tier: all, rows: "A-C x 12"}]
 questions: [{name: diet, label: Diet}]
 checkout: {mode: test, account: acct_acme, invoices: true, fees: {per_order: "1.50"}}
-notify: true
 organization: acme
 `
 

@@ -759,6 +759,7 @@ paths:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
         - {name: language, in: query, required: false, description: "such as de; by default the buyer's, or else the shop's", schema: {type: string}}
+        - {name: paper, in: query, required: false, description: "a4, which is the default, or stock: 5.5 by 2 inches in pure black", schema: {type: string}}
       responses:
         "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -1468,7 +1469,7 @@ components:
       additionalProperties: false
       type: object
       required: [question, answer]
-      description: Answer is the buyer's answer to a question of the checkout, which may have been removed since.
+      description: Answer is the answer of a ticket's holder, or of the buyer, to a question of the checkout, which may have been removed since.
     Attendance:
       properties:
         tickets: {type: integer, description: 'tickets that are valid or have entered, without vouchers'}
@@ -1516,6 +1517,15 @@ components:
       type: object
       required: [kept_minor, pending_minor, by_hand_minor, outside_minor, capturing_minor, overdrawn_minor, provider_minor]
       description: Balance explains the difference between an event's revenue and the money at the payment provider, before the provider's own fees.
+    Billing:
+      properties:
+        name: {type: string, description: of a company or a person}
+        address: {type: string}
+        tax_id: {type: string, description: such as a VAT number}
+      additionalProperties: false
+      type: object
+      required: [name, address]
+      description: Billing is the addressee of an invoice.
     BoxOfficeHoldRequest:
       properties:
         hold: {type: string, description: 'The selected tickets replace those of this hold. Its extras stay, unless they are selected.'}
@@ -1751,6 +1761,7 @@ components:
         seller_name: {type: string}
         seller_address: {type: string}
         seller_tax_id: {type: string}
+        seller_pay_to: {type: string}
         tax_percent: {type: string, description: on tickets; 0 is a rate}
         tax_percent_fees: {type: string}
         tax_percent_extras: {type: string}
@@ -1765,13 +1776,14 @@ components:
         terms_url: {type: string}
       additionalProperties: false
       type: object
-      required: [seller_name, seller_address, seller_tax_id, tax_percent, tax_percent_fees, tax_percent_extras, tax_included, currency, fee_name, fee_per_seat, fee_per_order, fee_percent, keep_fees, terms, terms_url]
+      required: [seller_name, seller_address, seller_tax_id, seller_pay_to, tax_percent, tax_percent_fees, tax_percent_extras, tax_included, currency, fee_name, fee_per_seat, fee_per_order, fee_percent, keep_fees, terms, terms_url]
       description: Defaults are what a new event gets unless its file says otherwise.
     DefaultsUpdate:
       properties:
         seller_name: {type: string, description: the legal name on receipts}
         seller_address: {type: string, description: 'the seller''s postal address, in one line'}
         seller_tax_id: {type: string, description: the seller's VAT number or tax number}
+        seller_pay_to: {type: string, description: 'where invoices are paid, such as an IBAN'}
         tax_percent: {type: string, description: 'the tax rate of tickets, such as 19, or 0 for no tax'}
         tax_percent_fees: {type: string, description: 'the tax rate of fees, if it is another'}
         tax_percent_extras: {type: string, description: 'the tax rate of extras, if it is another'}
@@ -2028,6 +2040,7 @@ components:
         mail: {type: string}
         contact: {type: string}
         answers: {items: {$ref: '#/components/schemas/Answer'}, type: array}
+        billing: {$ref: '#/components/schemas/Billing', description: if an invoice was asked for}
         kind: {type: string}
         cashier: {type: string, description: who sold it at the box office}
         invoice_due_minor: {type: integer, description: what is still to be paid of an open invoice}
@@ -2041,6 +2054,7 @@ components:
         manual_refunds: {items: {$ref: '#/components/schemas/ManualRefund'}, type: array, description: their amounts count towards refunded_minor}
         paid_by: {$ref: '#/components/schemas/DateMove', description: 'If the tickets came from another date: the order that has paid for them, and from which their refunds come.'}
         moved_to: {items: {$ref: '#/components/schemas/DateMove'}, type: array, description: 'the orders that replace tickets of this one, oldest first'}
+        sold_with: {items: {type: string}, type: array, description: 'Only in the answer to a sale of more tickets than an order can have: the codes of the other orders.'}
         tickets: {items: {$ref: '#/components/schemas/OrderTicket'}, type: array}
         ledger: {items: {$ref: '#/components/schemas/LedgerEntry'}, type: array}
         shard: {type: integer}
@@ -2367,6 +2381,7 @@ components:
         mail: {type: string}
         contact: {type: string}
         answers: {items: {$ref: '#/components/schemas/Answer'}, type: array}
+        billing: {$ref: '#/components/schemas/Billing', description: if an invoice was asked for}
         kind: {type: string}
         cashier: {type: string, description: who sold it at the box office}
         invoice_due_minor: {type: integer, description: what is still to be paid of an open invoice}
@@ -2380,6 +2395,7 @@ components:
         manual_refunds: {items: {$ref: '#/components/schemas/ManualRefund'}, type: array, description: their amounts count towards refunded_minor}
         paid_by: {$ref: '#/components/schemas/DateMove', description: 'If the tickets came from another date: the order that has paid for them, and from which their refunds come.'}
         moved_to: {items: {$ref: '#/components/schemas/DateMove'}, type: array, description: 'the orders that replace tickets of this one, oldest first'}
+        sold_with: {items: {type: string}, type: array, description: 'Only in the answer to a sale of more tickets than an order can have: the codes of the other orders.'}
         tickets: {items: {$ref: '#/components/schemas/OrderTicket'}, type: array}
         ledger: {items: {$ref: '#/components/schemas/LedgerEntry'}, type: array}
         shard: {type: integer}
@@ -2712,6 +2728,8 @@ components:
         seller_name: {type: string}
         seller_address: {type: string}
         seller_tax_id: {type: string}
+        due_on: {type: string, description: 'the last day on which to pay an invoice, such as 2027-03-12'}
+        pay_to: {type: string}
         title: {type: string, description: of the event}
         by: {type: string, description: 'the way of payment: payment (online), cash, card or invoice'}
         currency: {type: string}
@@ -2742,7 +2760,7 @@ components:
       description: Receipts has the documents of an order, oldest first.
     RefundPart:
       properties:
-        kind: {type: string, description: 'ticket, order_fee, kept_fees or credit'}
+        kind: {type: string, description: 'ticket, order_fee, kept_fees, credit or rounding'}
         seat: {type: string, description: of a ticket}
         amount_minor: {type: integer, description: negative for what the buyer does not get}
       additionalProperties: false
@@ -3009,6 +3027,7 @@ components:
         total_minor: {type: integer, description: 'total_minor, if given, is what the tickets must cost with fees and tax. Otherwise nothing is sold.'}
         name: {type: string}
         mail: {type: string, description: gets the tickets}
+        billing: {$ref: '#/components/schemas/Billing', description: the addressee of the invoice}
         answers: {additionalProperties: {items: {type: string}, type: array}, type: object, description: 'answers has the answers to the event''s questions, by name: one, or one for each ticket.'}
         skip_questions: {type: boolean, description: 'sell without answers, even required ones'}
       additionalProperties: false

@@ -52,6 +52,8 @@ func (s *Server) handler() http.Handler {
 		if strings.HasPrefix(r.URL.Path, "/webhooks/") || strings.HasPrefix(r.URL.Path, checkout.SettlementPath) {
 			// Webhooks and payment requests from other frontends may be larger. Their handlers check the size too.
 			limit = max(limit, checkout.MessageBytesMax)
+		} else if strings.HasPrefix(r.URL.Path, "/dashboard/events/") {
+			limit = eventFormBytesMax
 		}
 		r = officehttp.FromDashboardScript(r)
 		if !strings.HasPrefix(r.URL.Path, organizer.Path+"/") &&

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
@@ -315,5 +316,62 @@ func TestTheOrganizersWordsReachBuyersAndFriends(t *testing.T) {
 		if m, _ := w.mailTo(address, "is cancelled"); !strings.Contains(m.Text, "Our singer is ill.") {
 			t.Errorf("the cancellation to %s:\n%s", address, m.Text)
 		}
+	}
+}
+
+func TestAFriendAnswersTheQuestionsForTheirTicket(t *testing.T) {
+	w := newHandoverShop(t)
+	s := w.s
+	e, err := s.g.client.Event(t.Context(), s.g.event)
+	must(t, err)
+	e.Spec.Questions = []eventspec.Question{
+		{Name: "guest", Label: "Guest", PerTicket: true, Required: true},
+		{Name: "terms", Label: "House rules", Kind: eventspec.AskConsent},
+	}
+	must(t, conn.Of(s.g.client).Send(t.Context(), s.g.event, &command.PutEvent{ExpectedVersion: e.Version, Spec: e.Spec,
+		Confirm: true}))
+	w.press(w.link, "2", url.Values{"action": {"offer"}, "mail": {"bob@example.org"}})
+	_, accept := w.mailTo("bob@example.org", "is offered to you")
+	bob := newBrowser(t)
+	until(t, "the page asks", func() bool { return strings.Contains(string(bob.get(s, accept).body), `name="answers.guest"`) })
+	bob.get(s, accept).wantNoText("House rules")
+	bob.form(s, accept, accept, url.Values{"name": {"Bob"}}).want(400).wantText("Please answer this question.")
+	guest := strings.Repeat("山", 100)
+	own := bob.form(s, accept, accept, url.Values{"name": {"Bob"}, "answers.guest": {guest}}).want(303).header.Get("Location")
+	bob.get(s, own).want(200).wantText(guest)
+	w.ann.get(s, w.link).want(200).wantNoText(guest)
+
+	e, err = s.g.client.Event(t.Context(), s.g.event)
+	must(t, err)
+	table := report.TicketTable(&e, report.Orders(t.Context(), s.g.client, w.vault, s.g.event))
+	var guests []any
+	for row, err := range table.Rows {
+		must(t, err)
+		guests = append(guests, row[slices.Index(table.Columns, "answer_guest")])
+	}
+	if !slices.Equal(guests[:2], []any{"", guest}) {
+		t.Errorf("the report has the guests %q", guests)
+	}
+}
+
+func TestABuyerAsksForAnInvoice(t *testing.T) {
+	w := newHandoverShop(t)
+	if m, _ := w.mailTo("ann@example.org", "Your tickets"); m.Invoice != nil {
+		t.Error("an invoice that was not asked for")
+	}
+	b := newBrowser(t)
+	h := b.hold(w.s, bestSeats(1))
+	page := "/e/" + w.s.g.event.Name + "/checkout"
+	b.get(w.s, page).wantText("I need an invoice")
+	b.form(w.s, page, page, url.Values{"mail": {"cy@example.org"}, "name": {"Cy"}, "billing.name": {"Cy Ltd"}}).
+		wantText("An invoice needs a name and an address", `value="Cy Ltd"`)
+	request := checkouthttp.CheckoutRequest{Mail: "cy@example.org", Name: "Cy",
+		Billing: &organizer.Billing{Name: "Cy Ltd", Address: "1 Quay Street"}}
+	w.money.pay(b.checkout(w.s, h, request).ClientSecret, "pm_card_visa")
+	b.awaitOrder(w.s, b.confirm(w.s, h).wantPayment("sold").Order, "paid")
+	m, link := w.mailTo("cy@example.org", "Your tickets")
+	b.get(w.s, link).wantText("Invoice " + strings.TrimSuffix(m.InvoiceName, ".pdf"))
+	if download := b.get(w.s, below(link, "/receipts.pdf")).want(200); !slices.Equal(download.body, m.Invoice) {
+		t.Error("the mail and the page have different invoices")
 	}
 }

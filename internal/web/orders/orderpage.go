@@ -57,17 +57,19 @@ func (s *Service) orderPage(r *server.Request, link ticketLink) error {
 		v.State = page.OrderDisputed
 	}
 	v.ForStaff = link.ofStaff
+	buyer := s.holderOf(p.Request, link)
 	if !link.ofStaff {
 		s.addBuyersActions(p, link, &v)
+		v.Receipts = receiptLinks(link.order, buyer, link.token, p.Locale)
 	}
 	var err error
-	if v.TicketList, err = s.ticketList(p, link); err != nil {
+	if v.TicketList, err = s.ticketList(p, link, buyer); err != nil {
 		return err
 	}
 	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Order(w, v) })
 }
 
-// addBuyersActions adds the forms and downloads of an order's page.
+// addBuyersActions adds the forms of an order's page.
 func (s *Service) addBuyersActions(p *server.PageRequest, link ticketLink, v *page.OrderView) {
 	order := link.order
 	if h, err := s.cfg.Checkout.HoldOfUnpaidOrder(p.Context(), p.Event, order); err == nil {
@@ -77,7 +79,6 @@ func (s *Service) addBuyersActions(p *server.PageRequest, link ticketLink, v *pa
 		}
 		v.PayAgainRemainingMs = h.Remaining.Milliseconds()
 	}
-	v.Receipts = receiptLinks(order, link.token, p.Locale)
 	v.Return, v.ReturnUntil = s.returnForm(p, link)
 	if v.Return != "" && !s.mayChange(p.Request, link) {
 		v.Verify = link.verifyPath(0)

@@ -33,9 +33,9 @@ const (
 )
 
 // ticketList returns the tickets of a link for a page, the usable ones first.
-func (s *Service) ticketList(p *server.PageRequest, link ticketLink) (page.TicketList, error) {
+func (s *Service) ticketList(p *server.PageRequest, link ticketLink, holder person.Person) (page.TicketList, error) {
 	list := page.TicketList{Event: present.EventHead(p)}
-	set, wallets, err := s.ticketsOf(p.Request, link, s.holderOf(p.Request, link), p.Locale)
+	set, wallets, err := s.ticketsOf(p.Request, link, holder, p.Locale)
 	if err != nil {
 		return list, err
 	}
@@ -88,7 +88,7 @@ func (s *Service) ticketsPDF(r *server.Request, link ticketLink) error {
 	}
 	var file []byte
 	if err := r.InTurn(budget.PDF, func() (err error) {
-		file, err = s.cfg.Printer.PDF(set, r.Language())
+		file, err = s.cfg.Printer.PDF(set, ticket.A4, r.Language())
 		return err
 	}); err != nil {
 		return err
@@ -139,6 +139,10 @@ func (s *Service) signPass(
 		signed, err := s.askSettlement(r.Context(),
 			checkout.TicketsRequest{Event: r.Event.Ref.ID, Order: link.order.ID, Pass: &asked})
 		return signed.Pass, err
+	}
+	if err := s.cfg.Wallets.Prepare(r.Context(), asked.Wallet, set, l, s.cfg.Now()); err != nil {
+		s.cfg.Log.Warn("Google has not stored an event, so its passes have shortened texts", "event", set.Spec.Name,
+			"err", err)
 	}
 	var pass []byte
 	err = r.InTurn(budget.PDF, func() (err error) {

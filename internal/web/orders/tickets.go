@@ -170,7 +170,13 @@ func (s *Service) ticketsOf(
 		Only:      link.only,
 		Translate: func(text string) string { return b.Text(l, text) },
 	}
-	return ticket.For(summary, shown, codes), wallets, nil
+	set := ticket.For(summary, shown, codes)
+	set.Brand = b
+	set.Picture = func() ([]byte, error) {
+		picture, _, err := r.Event.Picture(r.Context(), s.cfg.Client)
+		return picture, err
+	}
+	return set, wallets, nil
 }
 
 // holderOf returns the person who has the tickets of a link. If that cannot be read, as on an edge frontend, the

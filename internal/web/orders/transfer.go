@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
@@ -93,14 +94,18 @@ func (s *Service) withdrawReturn(r *server.Request, t heldTicket) error {
 
 // acceptTicket gives an offered ticket to the friend, and returns the path of their page. That is empty if the friend
 // is the order's buyer, who gets a mail with the order's link.
-func (s *Service) acceptTicket(r *server.Request, link offerLink, name string) (path string, err error) {
+func (s *Service) acceptTicket(r *server.Request, link offerLink, in AcceptRequest) (path string, err error) {
 	if link.transfer.AcceptedAt.IsZero() {
 		if !s.canMailTickets() {
 			return "", errNoTransfersWithoutMail
 		}
-		friend, err := person.Clean(person.Person{Mail: link.address, Name: name, Language: r.Language().Tag})
+		friend, err := person.Clean(person.Person{Mail: link.address, Name: in.Name, Language: r.Language().Tag})
 		if err != nil || friend.Name == "" {
 			return "", apierror.Invalid("name", "a name of one line is required")
+		}
+		friend.Answers, err = checkout.CheckAnswers(checkout.FriendQuestions(r.Event.Settings(), link.ticket()), in.Answers)
+		if err != nil {
+			return "", err
 		}
 		accept := client.AcceptRequest{Event: r.Event.Ref, Order: link.order.ID, Transfer: link.transfer.ID}
 		accept.Person, err = s.cfg.Persons.Encrypt(r.Context(), r.Event.Ref.ID, accept.Transfer.Hold(), friend)
@@ -131,6 +136,8 @@ type OfferRequest struct {
 // AcceptRequest accepts an offered ticket.
 type AcceptRequest struct {
 	Name string `json:"name"` // is printed on the ticket
+	// The answers to the event's questions for each ticket, by the name of the question. A consent is yes.
+	Answers map[string]string `json:"answers,omitempty"`
 }
 
 // AcceptResponse says where the new holder finds the ticket.
@@ -163,7 +170,7 @@ func (s *Service) postAccept(r *server.Request, link offerLink) error {
 	if err := r.ReadJSON(&in); err != nil {
 		return err
 	}
-	path, err := s.acceptTicket(r, link, in.Name)
+	path, err := s.acceptTicket(r, link, in)
 	if err != nil {
 		return err
 	}

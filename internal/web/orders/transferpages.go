@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"strconv"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -14,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/present"
 	"github.com/holdfast-db/holdfast/internal/web/server"
@@ -180,6 +182,9 @@ func (s *Service) writeAccept(p *server.PageRequest, link offerLink, wrong map[s
 	v := page.AcceptView{Frame: p.Frame, Event: present.EventHead(p), Seat: present.Seat(p, link.ticket()),
 		Action: p.URL.RequestURI(), Until: acceptDeadline(p, link.transfer),
 		Name: p.PostFormValue("name"), Errors: wrong}
+	for q, seat := range checkout.FriendQuestions(p.View.Event, link.ticket()) {
+		v.Questions = append(v.Questions, present.Question(p, q, seat, wrong))
+	}
 	status := http.StatusOK
 	if wrong != nil {
 		status = http.StatusBadRequest
@@ -196,10 +201,14 @@ func (s *Service) acceptForm(r *server.Request, link offerLink) error {
 
 // redirectToAccepted accepts the ticket, unless that was done before, and opens it.
 func (s *Service) redirectToAccepted(r *server.Request, link offerLink) error {
-	path, err := s.acceptTicket(r, link, r.PostFormValue("name"))
+	answers := checkout.FormAnswers(checkout.FriendQuestions(r.Event.Settings(), link.ticket()), r.PostFormValue)
+	path, err := s.acceptTicket(r, link, AcceptRequest{Name: r.PostFormValue("name"), Answers: answers})
+	invalid, _ := errors.AsType[*holdfast.Error](err)
 	switch {
 	case isInvalid(err, "name"):
 		return s.writeAccept(r.NewPage(), link, map[string]string{"name": r.Language().Text("Please enter your name.")})
+	case invalid != nil && strings.HasPrefix(invalid.Field, checkout.AnswerFieldPrefix):
+		return s.writeAccept(r.NewPage(), link, map[string]string{invalid.Field: server.ErrorText(r.Language(), invalid)})
 	case err != nil:
 		return err
 	case path == "":
@@ -216,7 +225,7 @@ func (s *Service) ticketsPage(r *server.Request, link ticketLink) error {
 		return s.orderPage(r, link)
 	}
 	p := r.NewPage()
-	list, err := s.ticketList(p, link)
+	list, err := s.ticketList(p, link, s.holderOf(r, link))
 	if err != nil {
 		return err
 	}

@@ -18,8 +18,10 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/httpcache"
 )
 
+// StaticFiles has the scripts and style sheets as they are written, in the folder static.
+//
 //go:embed static
-var staticFiles embed.FS
+var StaticFiles embed.FS
 
 const staticPath = "/static/"
 
@@ -51,7 +53,7 @@ func shrink(script []byte) []byte { return commentsAndIndents.ReplaceAll(script,
 
 func newAssets(suffix string, l *locale.Locale, served map[string]asset) (*assets, error) {
 	a := &assets{locale: l, suffix: suffix, urls: map[string]string{}, served: served}
-	files, err := fs.Glob(staticFiles, "static/*")
+	files, err := fs.Glob(StaticFiles, "static/*")
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +74,7 @@ func (a *assets) add(name string, depth int) error {
 	if depth > 8 {
 		return fmt.Errorf("import cycle of scripts at %s", name)
 	}
-	raw, err := staticFiles.ReadFile("static/" + name)
+	raw, err := StaticFiles.ReadFile("static/" + name)
 	if err != nil {
 		return err
 	}
@@ -153,6 +155,6 @@ func (p *Pages) Static(language func(*http.Request) *locale.Locale) http.Handler
 func (p *Pages) OfflineWorker() []byte { return offlineWorker() }
 
 var offlineWorker = sync.OnceValue(func() []byte {
-	script, _ := staticFiles.ReadFile("static/offline.js") // it is compiled in
+	script, _ := StaticFiles.ReadFile("static/offline.js") // it is compiled in
 	return shrink(script)
 })

@@ -116,7 +116,7 @@ func TestScriptsFormatNumbersLikeServer(t *testing.T) {
 			{"static/live.js", `(?ms)^export (const count = .*?;)$`}, {"static/live.js", `(?ms)^export (const t = .*?;)$`}, {"static/live.js", `(?ms)^export (const plural = .*?;)$`},
 			{"static/live.js", `(?ms)^export (const money = .*?;)$`}, {"static/live.js", `(?ms)^(function clock\(.*?^})$`}, {"static/queue.js", `(?ms)^(function range\(.*?^})$`},
 		} {
-			text, err := fs.ReadFile(staticFiles, f.file)
+			text, err := fs.ReadFile(StaticFiles, f.file)
 			if err != nil {
 				t.Fatal(err)
 			}

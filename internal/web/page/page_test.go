@@ -155,7 +155,7 @@ func TestContrast(t *testing.T) {
 const scriptBytesMax = 48_000
 
 func TestScriptSize(t *testing.T) {
-	files, err := fs.Glob(staticFiles, "static/*.js")
+	files, err := fs.Glob(StaticFiles, "static/*.js")
 	if err != nil || len(files) == 0 {
 		t.Fatal(files, err)
 	}
@@ -164,7 +164,7 @@ func TestScriptSize(t *testing.T) {
 		total := 0
 		loaded := []string{"static/timer.js", "static/framed.js", file}
 		for i := 0; i < len(loaded); i++ {
-			raw, err := fs.ReadFile(staticFiles, loaded[i])
+			raw, err := fs.ReadFile(StaticFiles, loaded[i])
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -49,6 +49,8 @@ type AcceptView struct {
 	Until  string // the deadline in words
 	Name   string // as it was entered
 	Errors map[string]string
+
+	Questions []Question // the organizer's, for each ticket
 }
 
 // HolderView is a ticket as the friend sees it to whom it was passed on: /o/TICKET.

@@ -2,6 +2,7 @@ package page
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -304,6 +305,11 @@ const (
 	CheckoutClosing CheckoutState = 2 // the hold's time is up, but the payment's result is not known yet
 )
 
+// AsksForInvoice reports whether the buyer has begun to enter an addressee.
+func (v CheckoutView) AsksForInvoice() bool {
+	return slices.ContainsFunc(v.Billing, func(q Question) bool { return q.Value != "" })
+}
+
 // CheckoutView is the checkout: /e/EVENT/checkout.
 type CheckoutView struct {
 	Frame
@@ -314,6 +320,7 @@ type CheckoutView struct {
 	Bill
 	Extras    []Extra
 	Questions []QuestionGroup
+	Billing   []Question // the addressee of an invoice; nil if there is nothing to pay
 	// Mail, Name and Promo are the buyer's input. Errors maps field names to messages.
 	Mail, Name, Promo string
 	PromoOK           bool // the promo code is valid and included in LineItems

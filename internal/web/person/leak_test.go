@@ -120,7 +120,7 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 	captured := w.lease(t, event, holdfast.EffectCapture)
 	w.ack(t, captured[0], captured[0].Amount)
 	pending := w.lease(t, event, holdfast.EffectReceipt, holdfast.EffectNotify)
-	if len(pending) != 2 || pending[0].Reason != holdfast.NotificationPaid {
+	if len(pending) != 3 || pending[0].Reason != holdfast.NotificationPaid {
 		t.Fatalf("after the capture these effects are pending: %+v", pending)
 	}
 	tellAll(t, w, vault, log, pending[0], pending[1])

@@ -30,12 +30,23 @@ type Person struct {
 	// Language is the tag of the language in which the person ordered, such as de; may be empty.
 	Language string
 	Answers  Answers
+	Billing  Billing
 	// TicketVersionMin is set when Mail is corrected. The order's ticket version must then be raised to at least this
 	// value, which revokes the ticket links that were sent to the old address. Until then, those links still work.
 	TicketVersionMin uint16
 	// PreviousMail is the address before the latest correction, which gets a notice of it; may be empty.
 	PreviousMail string
 }
+
+// Billing is the addressee of an invoice. The zero value means that the buyer has asked for none.
+type Billing struct {
+	Name    string // of a company or a person
+	Address string // one line
+	TaxID   string // such as a VAT number; may be empty
+}
+
+// Format implements fmt.Formatter. It prints a placeholder instead of the addressee.
+func (Billing) Format(s fmt.State, _ rune) { _, _ = io.WriteString(s, redacted) }
 
 // redacted is printed instead of personal data.
 const redacted = "(person)"
@@ -55,7 +66,8 @@ func (p Person) MarshalJSON() ([]byte, error) {
 // Size limits of a Person's fields, chosen so that the encrypted record always fits in holdfast.PersonBytesMax.
 const (
 	mailBytesMax     = 254 // longest valid address (RFC 5321, 4.5.3.1.3)
-	nameBytesMax     = 200
+	nameMax          = 200 // characters, also of an answer and of each field of Billing
+	nameBytesMax     = utf8.UTFMax * nameMax
 	languageBytesMax = 35 // room for a language tag (RFC 5646, 4.4.1)
 )
 
@@ -77,16 +89,41 @@ func cleanWithoutMail(p Person) (Person, error) {
 	case len(p.PreviousMail) > mailBytesMax:
 		return Person{}, invalidField("mail", "longer than %d bytes", mailBytesMax)
 	case !plausibleName(p.Name):
-		return Person{}, invalidField("name", "longer than %d bytes, or has characters that cannot be printed",
-			nameBytesMax)
+		return Person{}, invalidLine("name")
 	}
-	return p, nil
+	var err error
+	p.Billing, err = CleanBilling(p.Billing)
+	return p, err
+}
+
+// CleanBilling returns an addressee in the form that is stored, or an error that names the invalid field, such as
+// billing.address. Unless all fields are empty, it needs a name and an address.
+func CleanBilling(b Billing) (Billing, error) {
+	for field, text := range map[string]*string{"name": &b.Name, "address": &b.Address, "tax_id": &b.TaxID} {
+		ok := false
+		if *text, ok = CleanAnswer(*text); !ok {
+			return Billing{}, invalidLine("billing." + field)
+		}
+	}
+	switch {
+	case b == Billing{}:
+	case b.Name == "":
+		return Billing{}, invalidField("billing.name", "an invoice needs the name of its addressee")
+	case b.Address == "":
+		return Billing{}, invalidField("billing.address", "an invoice needs the address of its addressee")
+	}
+	return b, nil
+}
+
+func invalidLine(field string) error {
+	return invalidField(field, "longer than %d characters, or has characters that cannot be printed", nameMax)
 }
 
 // plausibleName reports whether s is one printable line within the size limit. Zero-width joiners are allowed because
 // some writing systems need them in names.
 func plausibleName(s string) bool {
-	return len(s) <= nameBytesMax && printable(strings.NewReplacer("\u200c", "", "\u200d", "").Replace(s))
+	return utf8.RuneCountInString(s) <= nameMax &&
+		printable(strings.NewReplacer("\u200c", "", "\u200d", "").Replace(s))
 }
 
 // plainSpace maps Unicode spaces, such as the no-break spaces in pasted text, to an ASCII space.
@@ -133,18 +170,24 @@ func invalidField(field, format string, args ...any) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Op: "person", Field: field, Message: fmt.Sprintf(format, args...)}
 }
 
-// Before encryption, a Person is encoded as a version byte and TicketVersionMin (uint16), followed by mail, name,
-// language, answers and previous mail, each prefixed by a uint16 length. Zero padding to a multiple of padBytes hides
-// the length of the address.
+// Before encryption, a Person is encoded as a version byte and TicketVersionMin (uint16), followed by its texts, each
+// prefixed by a uint16 length. Zero padding to a multiple of padBytes hides the length of the address.
 const (
-	plaintextVersion = 2
+	plaintextVersion = 3
 	padBytes         = 128
+
+	plaintextBytesMax = 1 + 2 + 2*8 + 2*mailBytesMax + 4*nameBytesMax + languageBytesMax + answersBytesMax + padBytes
 )
+
+func (p *Person) texts() []*string {
+	return []*string{&p.Mail, &p.Name, &p.Language, &p.Answers.packed, &p.PreviousMail,
+		&p.Billing.Name, &p.Billing.Address, &p.Billing.TaxID}
+}
 
 func (p Person) pack() []byte {
 	b := binary.LittleEndian.AppendUint16([]byte{plaintextVersion}, p.TicketVersionMin)
-	for _, text := range []string{p.Mail, p.Name, p.Language, p.Answers.packed, p.PreviousMail} {
-		b = append(binary.LittleEndian.AppendUint16(b, uint16(len(text))), text...)
+	for _, text := range p.texts() {
+		b = append(binary.LittleEndian.AppendUint16(b, uint16(len(*text))), *text...)
 	}
 	return append(b, make([]byte, (padBytes-len(b)%padBytes)%padBytes)...)
 }
@@ -156,7 +199,7 @@ func unpack(b []byte) (p Person, err error) {
 	}
 	p.TicketVersionMin = binary.LittleEndian.Uint16(b[1:])
 	b = b[3:]
-	for _, text := range []*string{&p.Mail, &p.Name, &p.Language, &p.Answers.packed, &p.PreviousMail} {
+	for _, text := range p.texts() {
 		if len(b) < 2 {
 			return Person{}, errMalformed
 		}

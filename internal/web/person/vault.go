@@ -46,8 +46,7 @@ const (
 // Compile-time checks that the largest encrypted Person fits in PersonBytesMax, and an encrypted data key in
 // PersonWrappedBytes. Otherwise the difference is negative, and its conversion to uint does not compile.
 const (
-	_ = uint(
-		holdfast.PersonBytesMax - (blobHeadBytes + (1+2+10+2*mailBytesMax+nameBytesMax+languageBytesMax+answersBytesMax+padBytes-1)/padBytes*padBytes + authTagBytes))
+	_ = uint(holdfast.PersonBytesMax - (blobHeadBytes + plaintextBytesMax + authTagBytes))
 	_ = uint(holdfast.PersonWrappedBytes - (4 + nonceBytes + dataKeyBytes + authTagBytes))
 )
 
@@ -248,6 +247,7 @@ func (v *Vault) ChangeMail(
 	p.Name = old.Name
 	p.Language = old.Language
 	p.Answers = old.Answers
+	p.Billing = old.Billing
 	p.PreviousMail = old.Mail
 	if normalizeMail(old.Mail) == normalizeMail(p.Mail) {
 		p.PreviousMail = old.PreviousMail // a retry

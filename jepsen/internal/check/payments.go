@@ -84,7 +84,12 @@ func Money(h *history.History) (found []Violation) {
 		}
 	}
 	for s, state := range h.Final.Seats {
-		if state != holdfast.Free && state != holdfast.Sold {
+		may, must := refunded.blocks(holdfast.SeatIndex(s))
+		isRight := !must && (state == holdfast.Free || state == holdfast.Sold)
+		if state == holdfast.Blocked {
+			isRight = may
+		}
+		if !isRight {
 			violation("all payments are settled, but seat %d is %s", s, state)
 		}
 	}

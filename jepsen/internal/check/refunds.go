@@ -14,8 +14,8 @@ type refunds map[holdfast.OrderID]*expectedRefund
 // expectedRefund summarizes the refund requests for one order. A request that the shard confirmed must have taken
 // effect. A request with an unknown outcome may or may not have taken effect.
 type expectedRefund struct {
-	mayBeRefunded, mustBeRefunded map[holdfast.SeatIndex]bool // tickets whose price is paid back
-	mayBeReturned, mustBeReturned map[holdfast.SeatIndex]bool // seats that go back on sale
+	mayBeRefunded, mustBeRefunded map[holdfast.SeatIndex]bool // tickets whose price is paid back, and whose seats leave
+	mayBeBlocked, mayBeReturned   map[holdfast.SeatIndex]bool // seats that are kept off sale, or go back on sale
 }
 
 func refundsByOrder(all []history.Refund) refunds {
@@ -38,28 +38,35 @@ func refundsByOrder(all []history.Refund) refunds {
 			done := one.Answer == history.AnswerOK
 			r.mayBeRefunded[s] = true
 			r.mustBeRefunded[s] = r.mustBeRefunded[s] || done
-			r.mayBeReturned[s] = r.mayBeReturned[s] ||
-				one.ReturnSeats
-			r.mustBeReturned[s] = r.mustBeReturned[s] ||
-				done && one.ReturnSeats
+			r.mayBeBlocked[s] = r.mayBeBlocked[s] || !one.ReturnSeats
+			r.mayBeReturned[s] = r.mayBeReturned[s] || one.ReturnSeats
 		}
 	}
 	return orders
 }
 
 // explains reports whether the requested refunds explain how the order's seats differ from those originally sold. The
-// order must not have gained a seat, and may lack only seats that a refund could have put back on sale.
+// order must not have gained a seat, and may lack only seats that a refund could have taken.
 func (r refunds) explains(o *history.Order, sold []holdfast.SeatIndex) bool {
 	expected := r[o.ID]
 	if expected == nil {
 		return false
 	}
 	for _, s := range sold {
-		if !slices.Contains(o.Seats, s) && !expected.mayBeReturned[s] {
+		if !slices.Contains(o.Seats, s) && !expected.mayBeRefunded[s] {
 			return false
 		}
 	}
 	return !slices.ContainsFunc(o.Seats, func(s holdfast.SeatIndex) bool { return !slices.Contains(sold, s) })
+}
+
+// blocks reports whether the requests may, and whether they must, have kept a seat off sale.
+func (r refunds) blocks(seat holdfast.SeatIndex) (may, must bool) {
+	for _, expected := range r {
+		may = may || expected.mayBeBlocked[seat]
+		must = must || expected.mustBeRefunded[seat] && !expected.mayBeReturned[seat]
+	}
+	return may, must
 }
 
 // check returns why an order's final state does not match the requested refunds, or "" if it matches. It assumes that
@@ -75,14 +82,12 @@ func (r refunds) check(o *history.Order) string {
 	units := map[holdfast.SeatIndex]bool{}
 	for _, s := range o.Seats {
 		units[s] = true
-		if expected.mustBeReturned[s] {
+		if expected.mustBeRefunded[s] {
 			return fmt.Sprintf("seat %d should have been returned but is still in the order", s)
 		}
 	}
-	for s := range expected.mayBeReturned {
-		if expected.mayBeReturned[s] {
-			units[s] = true
-		}
+	for s := range expected.mayBeRefunded {
+		units[s] = true
 	}
 	seatPrice := o.Amount / int64(max(1, len(units)))
 	confirmed := 0

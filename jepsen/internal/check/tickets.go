@@ -94,6 +94,8 @@ func (s ticketState) apply(op history.TicketOp) (answer string, _ ticketState) {
 	case history.RefundTicket:
 		if s.status == "refunded" {
 			return "seat_not_in_order", s
+		} else if s.scans != "" {
+			return "ticket_used", s
 		}
 		s.status = "refunded"
 		return "ok", s

@@ -71,6 +71,6 @@ func playCounter(s *script) {
 		}
 		return nil
 	})
-	s.expect("the takings", sum, fmt.Sprintf("[{ card eur 1 2 %[2]d 0} { cash eur 1 2 %[2]d %[1]d} "+
-		"{ complimentary eur 1 1 0 0} { invoice eur 2 2 %[2]d %[1]d}]", price, 2*price))
+	s.expect("the takings", sum, fmt.Sprintf("[{ card eur 1 2 %[2]d 0 0} { cash eur 1 2 %[2]d 0 %[1]d} "+
+		"{ complimentary eur 1 1 0 0 0} { invoice eur 2 2 %[2]d 0 %[1]d} { transfer eur 0 0 0 %[1]d 0}]", price, 2*price))
 }

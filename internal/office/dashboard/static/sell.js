@@ -1,23 +1,23 @@
 // Keeps the box office's basket up to date without loading the page, and lets the keyboard do a whole sale: a number and
 // Enter adds tickets, and the cash and Enter sells them. The server computes every amount but the change.
+import { newCounterMap } from "./countermap.js";
+
 const form = document.getElementById("sell");
-const seats = [...form.querySelectorAll(".seatmap input")];
 const field = (name) => form.elements.namedItem(name);
 const basket = () => document.getElementById("basket");
 
 let work = Promise.resolve(); // changes are sent one after the other
 let waiting = 0;
-const clicked = new Map(); // seats that were changed since the last request left, and what they became
-let marks = seats.map((seat) => seat.checked);
+let map;
 
-function change(button) {
-  const { name, value } = button ?? {};
+// change sends the form, with the name and the value that pressed returns when its turn has come.
+function change(pressed) {
   waiting++;
   form.setAttribute("aria-busy", "true");
   work = work.then(async () => {
+    const { name, value } = pressed?.() ?? {};
     const body = new URLSearchParams(new FormData(form));
     if (name) body.set(name, value);
-    clicked.clear();
     try {
       const response = await fetch(form.action, { method: "POST", body, headers: { "Holdfast-Part": "basket" } });
       show(new DOMParser().parseFromString(await response.text(), "text/html").getElementById("basket"));
@@ -41,12 +41,8 @@ function show(next) {
     const same = next.querySelector(`[name="${input.name}"]`);
     if (same) Object.assign(same, { value, checked });
   }
-  if (old.querySelector("details[open]")) next.querySelector("details")?.setAttribute("open", "");
-  seats.forEach((seat, i) => {
-    seat.checked = clicked.get(seat) ?? next.dataset.seats[i] === "x";
-    seat.disabled = next.dataset.seats[i] === "-";
-  });
-  marks = seats.map((seat) => seat.checked);
+  old.querySelectorAll("details").forEach(({ open }, i) => next.querySelectorAll("details")[i]?.toggleAttribute("open", open));
+  map?.show(next.dataset.seats);
   old.replaceWith(next);
   if (focus) (next.querySelector(`[name="${focus}"]`) ?? field("count")).focus();
   const total = document.getElementById("total");
@@ -55,11 +51,11 @@ function show(next) {
   showChange();
 }
 
-// rememberHold puts the basket into the page's address and into the links to other parts of the map.
+// rememberHold puts the basket into the page's address.
 function rememberHold() {
-  const address = (part) => `${form.action}?${new URLSearchParams({ part, hold: field("hold")?.value ?? "" })}`;
-  history.replaceState(null, "", address(field("part")?.value ?? 0));
-  form.querySelectorAll(".parts a").forEach((link, part) => (link.href = address(part)));
+  const query = new URLSearchParams({ hold: field("hold")?.value ?? "" });
+  if (field("without_fees")?.checked) query.set("without_fees", "on");
+  history.replaceState(null, "", `${form.action}?${query}`);
 }
 
 function showChange() {
@@ -73,18 +69,13 @@ function showChange() {
 
 form.addEventListener("input", showChange);
 form.addEventListener("change", ({ target }) => {
-  if (target.closest(".seatmap")) {
-    seats.forEach((seat, i) => seat.checked !== marks[i] && clicked.set(seat, (marks[i] = seat.checked)));
-    change();
-  } else if (target.closest("#basket") && !target.closest("#customer")) {
-    change();
-  }
+  if (target.name === "without_fees" || (target.closest("#basket") && !target.closest("#customer"))) change();
 });
 form.addEventListener("submit", (event) => {
   const button = event.submitter;
   if (button?.name !== "by") {
     event.preventDefault();
-    change(button);
+    change(() => button);
   } else if (waiting > 0) {
     // The total is about to change. The cashier must see it before the sale.
     event.preventDefault();
@@ -110,3 +101,10 @@ addEventListener("keydown", ({ key, target, ctrlKey, metaKey, altKey }) => {
 if (document.activeElement === field("count")) field("count").select();
 if (field("hold")) rememberHold();
 showChange();
+
+const hall = document.getElementById("hall");
+if (hall) {
+  const press = (seat) => change(() => ({ name: basket().dataset.seats[seat] === "x" ? "remove" : "seat", value: seat }));
+  map = newCounterMap(hall, await (await fetch(`${form.action}/hall.json`)).json(), press);
+  map.show(basket().dataset.seats);
+}

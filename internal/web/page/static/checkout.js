@@ -44,8 +44,9 @@ function setBusy(is) {
 async function start() {
   if (started) return started;
   const f = form.elements;
-  const answers = Object.fromEntries([...new FormData(form)].filter(([name]) => name.startsWith('answers.')).map(([name, value]) => [name.slice(8), value]));
-  const r = await api('POST', `${hold}/checkout`, { mail: f.mail.value, name: f.name.value, promo: f.promo.value, answers }, idempotencyKey ||= newKey());
+  const group = prefix => Object.fromEntries([...new FormData(form)].filter(([name]) => name.startsWith(prefix)).map(([name, value]) => [name.slice(prefix.length), value]));
+  const details = { mail: f.mail.value, name: f.name.value, promo: f.promo.value, answers: group('answers.'), billing: group('billing.') };
+  const r = await api('POST', `${hold}/checkout`, details, idempotencyKey ||= newKey());
   if (!r.ok) {
     if (!undecided(r)) idempotencyKey = null; // the server has decided: the next press of Pay is a new request
     const field = f[r.body.error?.field];
@@ -56,7 +57,7 @@ async function start() {
     return null;
   }
   for (const name of ['mail', 'name', 'promo']) f[name].readOnly = true;
-  for (const field of $$('[name^="answers."]')) field.inert = true;
+  for (const field of $$('[name^="answers."], [name^="billing."]')) field.inert = true;
   // A payment has its own time limit.
   if (!r.body.order) document.dispatchEvent(new CustomEvent('holdfast:hold', { detail: { id: data.hold, remaining_ms: r.body.remaining_ms } }));
   return started = r.body;

@@ -1,0 +1,56 @@
+package operation
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+func TestASchoolOfAHundredIsSoldOnceAndSitsTogether(t *testing.T) {
+	s := newShop(t)
+	do(s, organizer.CreateEvent, organizer.EventFile{File: strings.Replace(galaFile, "A-C x 12", "A-H x 25", 1)})
+	do(s, organizer.OpenSale, organizer.EventAction{Event: "gala"})
+	sale := organizer.SellRequest{
+		EventAction: organizer.EventAction{Event: "gala", IdempotencyKey: "school"},
+		Selection:   organizer.Selection{Best: 100},
+		By:          "invoice",
+	}
+	for range 2 {
+		first := do(s, organizer.Sell, sale)
+		rows := map[string]int{}
+		for _, code := range append(first.SoldWith, first.Code) {
+			for _, ticket := range do(s, organizer.GetOrder, organizer.OrderRef{Event: "gala", Order: code}).Tickets {
+				rows[ticket.Seat.Row]++
+			}
+		}
+		if got := fmt.Sprint(rows); got != "map[A:25 B:25 C:25 D:25]" {
+			t.Errorf("the seats by row: %s", got)
+		}
+	}
+
+	// The first half of this group would fit.
+	sale.IdempotencyKey = "too many"
+	sale.Best = 120
+	if err := s.send(s.owner, stepOf(organizer.Sell, sale)); err == nil || errors.Is(err, holdfast.Unknown) {
+		t.Errorf("a group for which the hall has no room: %v", err)
+	}
+	e, err := s.client.Event(t.Context(), client.Named("gala"))
+	if err != nil || e.Total != (holdfast.Counts{Free: 100, Sold: 100}) {
+		t.Errorf("%+v, %v", e.Total, err)
+	}
+}
+
+func TestChecksNameWhatCannotBePrinted(t *testing.T) {
+	s := newShop(t)
+	do(s, organizer.CreateEvent, organizer.EventFile{File: galaFile + "seller: {name: 劇, address: 場, tax_id: JP1}\ndescription: 能\n"})
+	do(s, organizer.UpdateProfile, organizer.ProfileUpdate{Name: new(strings.Repeat("緑", 100))})
+	advice := fmt.Sprint(do(s, organizer.CheckEvent, organizer.EventRef{Event: "gala"}).Checks)
+	if !strings.Contains(advice, `"劇場緑"`) || !strings.Contains(advice, "seller.pay_to") {
+		t.Error(advice)
+	}
+}

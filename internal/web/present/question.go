@@ -1,0 +1,26 @@
+package present
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// Question returns the field for one of the organizer's questions, with what the request has entered. wrong has the
+// messages by field.
+func Question(p *server.PageRequest, q eventspec.Question, seat holdfast.SeatIndex, wrong map[string]string) page.Question {
+	field := checkout.AnswerFieldPrefix + checkout.AnswerKey(q.Name, seat)
+	return page.Question{
+		Field:     field,
+		Label:     q.Label,
+		URL:       q.URL,
+		Choices:   q.Choices,
+		Translate: func(choice string) string { return p.Brand.Text(p.Locale, choice) },
+		Consent:   q.Kind == eventspec.AskConsent,
+		Required:  q.Required,
+		Value:     p.PostFormValue(field),
+		Error:     wrong[field],
+	}
+}
