@@ -67,6 +67,8 @@ var (
 	changeDetails = listed(holdfast.HistoryDetailsChanged, holdfast.NotificationDetailsChanged, 0)
 	changeAddress = listed(holdfast.HistoryAddressChanged, holdfast.NotificationAddressChanged, 0)
 	changeErased  = listed(holdfast.HistoryErased, holdfast.NotificationErased, 0)
+	// changeHolderErased is about a friend, and names their ticket.
+	changeHolderErased = listed(holdfast.HistoryErased, holdfast.NotificationErased, itemized)
 
 	changeReseated = listed(holdfast.HistoryReseated, holdfast.NotificationMoved, mailsAll|itemized)
 	changeMovedOut = listed(holdfast.HistoryMovedOut, holdfast.NotificationDateChanged, itemized)

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -25,7 +26,10 @@ func (m *Machine) putPerson(c *command.PutPerson) holdfast.Outcome {
 	}
 
 	m.setPerson(c.Hold, c.Ciphertext)
-	m.personChanged(c.Hold, changeDetails)
+	// For an order this is a step of a change that has its own record: of its address, or of its seats.
+	if slot := m.findHold(c.Hold); slot != 0 && m.state.holds.At(slot).State == holdfast.HoldSold {
+		m.orderChanged(m.state.holds.At(slot).Order)
+	}
 	return holdfast.OK
 }
 
@@ -104,7 +108,7 @@ func (m *Machine) eraseBuyersHash(order uint32) {
 	}
 }
 
-// eraseFriendsHash is eraseBuyersHash for a transfer.
+// eraseFriendsHash is eraseBuyersHash for a transfer. It announces that, if the friend had accepted.
 func (m *Machine) eraseFriendsHash(id holdfast.TransferID) {
 	s := &m.state
 	hasHash := func(x *transferRecord) bool { return x.ID == id && x.MailHash != holdfast.MailHash{} }
@@ -113,12 +117,24 @@ func (m *Machine) eraseFriendsHash(id holdfast.TransferID) {
 		transfer = s.findTransfer(s.orderDetails.At(s.orders.At(order).Details), hasHash)
 		return transfer != 0
 	}
+	erased := map[holdfast.HoldID]ticketSet{}
+	var holds []holdfast.HoldID // several orders can have used an id
 	for {
 		order := m.orderByTransfer.Find(container.HashID(m.hashSeed, id), hasTransfer)
 		if order == 0 {
-			return
+			break
 		}
 		s.changeAddresses(order, func() { s.transfers.Edit(transfer).MailHash = holdfast.MailHash{} })
+		if x := s.transfers.At(transfer); x.Version != 0 {
+			hold := s.holds.At(s.orders.At(order).Hold).ID
+			erased[hold] |= 1 << x.Index
+			holds = append(holds, hold)
+		}
+	}
+	// The order in which the index finds them differs between replicas.
+	slices.SortFunc(holds, func(a, b holdfast.HoldID) int { return bytes.Compare(a[:], b[:]) })
+	for _, hold := range slices.Compact(holds) {
+		m.record(s.holds.At(m.findHold(hold)).Order, changeHolderErased.of(erased[hold], 0))
 	}
 }
 

@@ -159,3 +159,16 @@ func TestAnExtraCanBeReturned(t *testing.T) {
 	s.finishEffects()
 	s.must(holdfast.OK, &command.ReturnTicket{Order: order, Ticket: 2})
 }
+
+func TestAReturnedTicketThatHadEnteredWaitsForStaff(t *testing.T) {
+	s := newCheckout(t, func(spec *eventspec.Spec) { spec.Resale.Enabled = true })
+	order := s.paidOrder("pi", 10)
+	code := s.codeOf(order, 1)
+	before := s.m.WallMs()
+	s.wait(1000)
+	s.must(holdfast.OK, &command.ReturnTicket{Order: order, Ticket: 1})
+	s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(2), Selections: seatsWanted(10)})
+	equal(t, "before the scan arrives", s.figures().Problems.UsedReturns.Count, 0)
+	s.must(holdfast.OK, &command.Scan{Scan: holdfast.ScanID{1}, Ticket: code, Door: "Yard", OfflineMs: before})
+	equal(t, "afterwards", s.figures().Problems.UsedReturns.Count, 1)
+}

@@ -133,6 +133,9 @@ func testHolds(t *testing.T, w *wire) {
 	// SoldByPayment allows Attempt, but not Promo or MailHash.
 	fit := func(q client.SellRequest) client.SellRequest {
 		q.Person = nil
+		if q.WithoutFees {
+			q.SaleKind = holdfast.SoldByInvoice
+		}
 		if q.SaleKind == holdfast.SoldByPayment {
 			q.Promo = holdfast.PromoCode{}
 			q.MailHash = holdfast.MailHash{}
@@ -144,7 +147,6 @@ func testHolds(t *testing.T, w *wire) {
 			q.Payment = ""
 		}
 		q.InvoiceOpen = q.InvoiceOpen && q.SaleKind == holdfast.SoldByInvoice
-		q.WithoutFees = q.WithoutFees && q.SaleKind.ByStaff()
 		return q
 	}
 	claims(t, w, func(c *client.Client, ctx context.Context, q client.SellRequest) (holdfast.Order, error) {
@@ -257,10 +259,13 @@ func testPayments(t *testing.T, w *wire) {
 		Reference              string
 		Amount                 holdfast.Money
 		ReturnSeats, NoTickets bool
+		EvenIfUsed             bool
+		Way                    holdfast.PaymentWay
 	}
 	refundOf := func(q refund) *command.Refund {
 		cmd := &command.Refund{Header: command.Header{ID: q.ID, Event: q.Event.ID, IdempotencyKey: q.Key},
-			Order: q.Order, Reason: q.Reason, ManualReference: q.Reference, Amount: q.Amount, NoTickets: q.NoTickets}
+			Order: q.Order, Reason: q.Reason, ManualReference: q.Reference, Amount: q.Amount, NoTickets: q.NoTickets,
+			EvenIfUsed: q.EvenIfUsed, Way: q.Way}
 		if !q.NoTickets { // it excludes these
 			cmd.Seats = q.Seats
 			cmd.ReturnSeats = q.ReturnSeats
@@ -309,17 +314,19 @@ func testPayments(t *testing.T, w *wire) {
 			Block: q.Block}
 	}, nothing)
 	type manual struct {
+		Way       holdfast.PaymentWay
 		Event     holdfast.EventRef
 		Refund    holdfast.EffectID
 		Reference string
 	}
 	claims(t, w, plain(func(c *client.Client, ctx context.Context, q manual) error {
-		return conn.Of(c).Send(ctx, q.Event, &command.MarkRefunded{Effect: q.Refund, Reference: q.Reference})
+		return conn.Of(c).Send(ctx, q.Event, &command.MarkRefunded{Effect: q.Refund, Reference: q.Reference, Way: q.Way})
 	}), func(q manual) command.Command {
 		return &command.MarkRefunded{
 			Header:    head(holdfast.CommandID{}, q.Event),
 			Effect:    q.Refund,
 			Reference: q.Reference,
+			Way:       q.Way,
 		}
 	}, nothing)
 	type effect struct {

@@ -64,8 +64,10 @@ type Order struct {
 	// If the tickets came from another date: the order that has paid for them, and from which their refunds come.
 	PaidBy  *DateMove  `json:"paid_by,omitempty"`
 	MovedTo []DateMove `json:"moved_to,omitempty"` // the orders that replace tickets of this one, oldest first
-	// Only in the answer to a sale of more tickets than an order can have: the codes of the other orders.
-	SoldWith []string `json:"sold_with,omitempty"`
+	// Only in the answer to a sale of more tickets than an order can have: the codes of the other orders, and what
+	// all cost together.
+	SoldWith       []string `json:"sold_with,omitempty"`
+	SaleTotalMinor int64    `json:"sale_total_minor,omitempty"`
 
 	Tickets []OrderTicket `json:"tickets"`
 	Ledger  []LedgerEntry `json:"ledger"`

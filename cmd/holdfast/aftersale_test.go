@@ -170,7 +170,7 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 	informed := map[string]bool{}
 	ids := map[string]bool{}
 	for _, mail := range s.mails.Mails() {
-		if header := mail.Message(t).Header; header.Get("Subject") == "Gig is cancelled" {
+		if header := mail.Message(t).Header; strings.HasSuffix(header.Get("Subject"), " is cancelled") {
 			informed[mail.To[0]] = true
 			ids[header.Get("Message-ID")] = true
 		}
@@ -341,7 +341,7 @@ sections: [{name: Floor, tier: all, capacity: 2}, {name: Gallery, tier: all, cap
 	run("sam", "", "order change hall --seat Floor --to Gallery -o csv "+order, "ann@example.org,paid,2,Floor; Gallery")
 	awaitMail(t, s.mails, "ann@example.org", "Your new seats")
 	run("sam", "", "order refund hall --seat Floor --keep-seats "+order, "Floor, 0.00 EUR, refunded")
-	run("operator", "", "event watch hall --once", "1 of 4 tickets sold, 1 refunded and off sale, 0 held, 2 free")
+	run("operator", "", "event watch hall --once", "1 of 3 tickets sold, 0 held, 2 free") // one is blocked
 	run("sam", "", "order resend hall -o json "+order, `"name": "Ann Müller"`)
 	run("sam", "", "order list hall -o xlsx", "^PK")
 	run("sam", "", "order list hall", `^ORDER.*\n`+order+`.*Ann Müller\n$`)
@@ -351,7 +351,7 @@ sections: [{name: Floor, tier: all, capacity: 2}, {name: Gallery, tier: all, cap
 	run("sam", "ann miller", "order search", `hall .*~Ann Müller`)
 	run("sam", "", "order history hall "+order, `Moved from Floor to Gallery .*acme/sam@example.org`)
 	run("operator", "", "audit list hall",
-		`(?s)sam@example.org +mail_order.*sam@example.org +reseat_order[^\n]*to: \[Gallery]`)
+		`(?s)sam@example.org +correct_person[^\n]*new_address.*sam@example.org +reseat_order[^\n]*to: \[Gallery]`)
 }
 
 // Running frontends must keep selling and refunding after the event moves to a shard that was added after they started.

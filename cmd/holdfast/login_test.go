@@ -223,7 +223,7 @@ func TestPeopleWorkThroughTheSite(t *testing.T) {
 	s.prints("eve", "event show yard", exitOK, "yard")
 	s.prints("anna", "event show yard", exitNotFound, "")
 	s.prints("anna", "user remove acme vic@example.org", exitOK, "")
-	s.prints("vic", "event list", exitDenied, `^holdfast: event list: this address works for no organization here`)
+	s.prints("vic", "event list", exitDenied, `^holdfast: event list: you are not signed in any more`)
 	s.write("copy.json", readFile(t, s.file("anna.json")))
 	s.prints("copy", "event list", exitOK, "hall")
 	s.prints("anna", "user set acme new@example.org viewer", exitOK, "new@example.org +viewer")

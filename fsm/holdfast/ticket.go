@@ -84,3 +84,6 @@ const (
 var ticketStatusNames = []string{"", "valid", "unpaid", "disputed", "refunded", "event_cancelled", "returned", "moved"}
 
 func (s TicketStatus) String() string { return enumName(ticketStatusNames, "ticket_status_", uint8(s)) }
+
+// IsUsedReturn reports whether a returned ticket turns out to have entered. It is refunded only if staff decide so.
+func (t Ticket) IsUsedReturn() bool { return t.Status == TicketReturned && t.Used() }

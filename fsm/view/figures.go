@@ -106,6 +106,8 @@ type Problems struct {
 	StuckWebhooks Problem `json:"stuck_webhooks"`
 	UnpaidOrders  Problem `json:"unpaid_orders"`
 	Disputes      Problem `json:"disputes"` // open disputes
+	// UsedReturns counts the returned tickets that turn out to have entered. Staff decide about their refunds.
+	UsedReturns Problem `json:"used_returns"`
 }
 
 // Problem records how often one kind of problem has occurred.
@@ -261,6 +263,9 @@ func (t *Tally) AddOrder(o *holdfast.Order, dayOf func(ms int64) string) {
 		}
 		if ticket.SeatReturned && !ticket.Refunded && o.State != holdfast.OrderCancelled {
 			t.addToTier(ticket.Tier, ticket.Type, soldAtMs, Group{Returned: 1})
+		}
+		if ticket.IsUsedReturn() {
+			t.Problems.UsedReturns.Add(o.ID)
 		}
 		if ticket.SeatReturned {
 			continue

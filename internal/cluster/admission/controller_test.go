@@ -143,3 +143,28 @@ func TestSilenceBetweenSlowHoldsIsNotIdleness(t *testing.T) {
 		}
 	}
 }
+
+func TestThroughputIsPerSecondWhateverTheStep(t *testing.T) {
+	c := Resume(Inputs{}, Handover{})
+	in := Inputs{Report: Report{HoldLatency: HoldGoal}}
+	for range 20 {
+		in.ArrivedTotal += 1000
+		c.Step(in, 2*time.Second)
+	}
+	if c.Rate < 499 || c.Rate > 501 {
+		t.Errorf("1,000 visitors in 2 seconds give the rate %.0f", c.Rate)
+	}
+}
+
+// What is being served does not raise the floor beyond itself when the machines have little time left.
+func TestBusyMachinesLowerTheFloor(t *testing.T) {
+	c := Resume(Inputs{}, Handover{})
+	in := Inputs{Report: Report{HoldLatency: time.Millisecond, CPUBusy: 1}}
+	for range 20 {
+		in.ArrivedTotal += 50
+		c.Step(in, time.Second)
+	}
+	if c.Rate < 34 || c.Rate > 36 {
+		t.Errorf("saturated machines that serve 50 a second get %.0f", c.Rate)
+	}
+}

@@ -220,6 +220,8 @@ func compose(
 		v.Order = data.Code.String()
 		v.Total = tr.Money(data.Total)
 		v.addDetails(data, reason)
+		order, _ := data.Source()
+		v.Paragraphs = append(v.Paragraphs, receipt.Reminder(&order, data.documents, tr)...)
 		v.addTicketsAndAmounts(data)
 		v.tickets = slices.DeleteFunc(slices.Clone(data.Tickets), func(t ordersummary.Ticket) bool { return !t.Holder.IsZero() })
 	}
@@ -370,12 +372,6 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }
 	date := func(ms int64) string { return eventinfo.Date(ms, data.Spec, tr) }
 	switch reason {
-	case holdfast.NotificationInvoiced:
-		order, _ := data.Source()
-		if data.invoice != nil && order.InvoiceOpen {
-			due := holdfast.Money{AmountMinor: order.InvoiceDueMinor(), Currency: data.Total.Currency}
-			v.Paragraphs = append(v.Paragraphs, receipt.Demand(data.invoice, due, tr)...)
-		}
 	case holdfast.NotificationRefunded:
 		v.addRefund(data)
 	case holdfast.NotificationPassedOn, holdfast.NotificationRecalled, holdfast.NotificationReturned,
@@ -402,6 +398,8 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 		if data.PaidBy != nil {
 			add(tr.Text("You get back what you paid for these tickets with order {order}.", "order",
 				data.PaidBy.Code.String()))
+		} else if data.WasNeverPaid() {
+			add(tr.Text("Your invoice is cancelled. You owe nothing."))
 		} else if data.PaidExternally {
 			add(tr.Text("The organizer returns what you have paid."))
 		} else if data.RefundPending.AmountMinor+data.Refunded.AmountMinor > 0 {

@@ -115,9 +115,9 @@ func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notificat
 // composeForBuyer renders the mail to an order's buyer. ok is false if this kind of notification has no mail.
 func (r *Receipts) composeForBuyer(ctx context.Context, n ordersummary.Notification, data *messageData,
 	to person.Person, l *locale.Locale) (message Message, ok bool, err error) {
-	isSale := n.Reason == holdfast.NotificationPaid || n.Reason == holdfast.NotificationInvoiced
-	if order, _ := data.Source(); isSale && receipt.IsInvoice(order.SaleKind, to) {
-		if data.invoice, err = r.cfg.Orders.Invoice(ctx, n.Event, n.Order); err != nil {
+	order, _ := data.Source()
+	if slices.Contains(reasonsWithInvoice, n.Reason) && receipt.IsInvoice(order.SaleKind, to) {
+		if data.documents, err = r.cfg.Orders.Receipts(ctx, n.Event, n.Order); err != nil {
 			return message, false, err
 		}
 	}
@@ -125,9 +125,9 @@ func (r *Receipts) composeForBuyer(ctx context.Context, n ordersummary.Notificat
 	if err == nil && ok && slices.Contains(reasonsWithTickets, n.Reason) {
 		err = r.attachTickets(ctx, &message, n.Event, data, ticket.Holder{Person: to}, l)
 	}
-	if err == nil && data.invoice != nil {
+	if err == nil && len(data.documents) > 0 {
 		var file receipt.File
-		file, err = r.cfg.Printer.Receipts([]holdfast.Receipt{*data.invoice}, "", to, l)
+		file, err = r.cfg.Printer.Receipts(data.documents, "", to, l)
 		message.Invoice = file.Content
 		message.InvoiceName = file.Name
 	}
@@ -139,6 +139,12 @@ var reasonsWithTickets = []holdfast.NotificationReason{
 	holdfast.NotificationPaid, holdfast.NotificationInvoiced, holdfast.NotificationMoved, holdfast.NotificationPostponed,
 	holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged,
 	holdfast.NotificationTicketReceived, holdfast.NotificationRecalled, holdfast.NotificationDateChanged,
+}
+
+// reasonsWithInvoice are the mails that have an order's invoice with its credit notes, because what is owed has changed.
+var reasonsWithInvoice = []holdfast.NotificationReason{
+	holdfast.NotificationPaid, holdfast.NotificationInvoiced, holdfast.NotificationRefunded,
+	holdfast.NotificationCancelled, holdfast.NotificationEventCancelled,
 }
 
 // attachTickets adds a holder's valid tickets to a message, if there are any.
@@ -169,7 +175,7 @@ type messageData struct {
 	about     []holdfast.TicketNumber // see ordersummary.Notification
 	refunded  holdfast.Money
 	words     Words
-	invoice   *holdfast.Receipt // set if it is attached
+	documents []holdfast.Receipt // the invoice and its credit notes, if they are attached
 }
 
 // readMessageData reads the order or waitlist offer that a notification refers to. It returns nil if no mail should be

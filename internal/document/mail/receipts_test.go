@@ -356,6 +356,18 @@ func TestTheMailOfAnInvoiceAsksForTheMoney(t *testing.T) {
 	if !demand.MatchString(m.Text) || m.InvoiceName != "E1-000001.pdf" || !strings.HasPrefix(string(m.Invoice), "%PDF") {
 		t.Errorf("attached: %q\n%s", m.InvoiceName, m.Text)
 	}
+
+	for i, want := range []string{"Please pay €49.50 by", "You owe nothing."} {
+		must(t, conn.Of(s.client).Send(t.Context(), s.cause.Event, &command.Refund{Order: s.cause.Order,
+			Reason: holdfast.RefundOrganizer, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(2 + i)}}))
+		s.cause.Effect++
+		s.cause.Reason = holdfast.NotificationRefunded
+		must(t, receipts.Send(t.Context(), s.cause))
+		m = box.Messages()[0]
+		if !strings.Contains(m.Text, want) || !strings.Contains(string(m.Invoice), fmt.Sprint("/Count ", 2+i)) {
+			t.Errorf("refund %d lacks its credit note, or %q:\n%s", i+1, want, m.Text)
+		}
+	}
 }
 
 func TestACancellationRemovesWhatTheTicketsMailHasAdded(t *testing.T) {

@@ -24,6 +24,9 @@ func (v *messageView) addRefund(data *messageData) {
 		add(tr.Text("We have refunded {amount}. It can take a few days until your bank shows the refund.",
 			"amount", tr.Money(amount)))
 	}
+	if data.WasNeverPaid() {
+		add(tr.Text("Your invoice is cancelled. You owe nothing."))
+	}
 	switch {
 	case len(about) > 0 && data.TicketsValid():
 		add(tr.Text("Refunded tickets are no longer valid. Your other tickets stay valid."))

@@ -74,6 +74,13 @@ func (s Summary) EventCancelled() bool {
 	return s.Spec != nil && s.Spec.Status == eventspec.StatusCancelled
 }
 
+// WasNeverPaid reports whether the order has no tickets left, and its invoice was cancelled or refunded before it was paid.
+func (s Summary) WasNeverPaid() bool {
+	o := &s.order
+	return o.SaleKind == holdfast.SoldByInvoice && o.RemainingMinor == 0 && !o.InvoiceOpen &&
+		o.Ledger.Owed+o.Ledger.Refunded+o.Ledger.RetainedFees == 0
+}
+
 // Status returns an order's state as pages, reports and the API show it. If several states apply, it prefers one that
 // indicates a problem, such as a failed refund.
 func Status(o *holdfast.Order) string {
@@ -127,17 +134,11 @@ func (reader *OrderReader) Summary(ctx context.Context, ref holdfast.EventRef, i
 	return s, nil
 }
 
-// Invoice reads the document of an order's latest sale. It returns nil if the order cost nothing.
-func (reader *OrderReader) Invoice(
+// Receipts reads the documents of an order, oldest first.
+func (reader *OrderReader) Receipts(
 	ctx context.Context, ref holdfast.EventRef, id holdfast.OrderID,
-) (*holdfast.Receipt, error) {
-	all, err := reader.client.OrderReceipts(ctx, ref, id)
-	for _, r := range slices.Backward(all) {
-		if !r.IsCreditNote() {
-			return &r, nil
-		}
-	}
-	return nil, err
+) ([]holdfast.Receipt, error) {
+	return reader.client.OrderReceipts(ctx, ref, id)
 }
 
 // Picture reads an event's picture.

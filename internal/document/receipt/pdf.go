@@ -125,7 +125,7 @@ func (s *sheet) draw() {
 	taxes := r.Taxes()
 	if !r.Due.IsZero() {
 		s.y += 2 * gap
-		for _, sentence := range Demand(r, holdfast.Money{AmountMinor: taxes.Sum().GrossMinor, Currency: r.Currency}, l) {
+		for _, sentence := range demand(r, holdfast.Money{AmountMinor: taxes.Sum().GrossMinor, Currency: r.Currency}, l) {
 			s.y = s.Text(margin, s.y, width, bold, sentence) + gap/2
 		}
 	} else if s.isInvoice && !r.IsCreditNote() {

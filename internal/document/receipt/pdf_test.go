@@ -102,7 +102,7 @@ func TestTheWordsOfDocuments(t *testing.T) {
 		"Price reduction":    LineText(credit(-1), en),
 		"receipt":            Kind(&r),
 		// The day is the venue's: in UTC it is still the 29th.
-		"[Please pay €1.00 by 30 January 2027, and give the reference E7-000012.]": Demand(&withoutBank,
+		"[Please pay €1.00 by 30 January 2027, and give the reference E7-000012.]": demand(&withoutBank,
 			holdfast.Money{AmountMinor: 100, Currency: "eur"}, en),
 	} {
 		if fmt.Sprint(got) != want {

@@ -31,8 +31,16 @@ func IsInvoice(by holdfast.SaleKind, buyer person.Person) bool {
 // DueAt returns when an invoice is due, in the venue's time zone. r.Due must be set.
 func DueAt(r *holdfast.Receipt) time.Time { return timezone.In(r.Due.UnixMilli(), r.TimeZone) }
 
-// Demand returns the sentences that ask for the payment of an invoice. r.Due must be set.
-func Demand(r *holdfast.Receipt, due holdfast.Money, l *locale.Locale) []string {
+// Reminder returns the sentences that ask for what an order still owes, if anything. all has its documents.
+func Reminder(o *holdfast.Order, all []holdfast.Receipt, l *locale.Locale) []string {
+	if !o.InvoiceOpen || len(all) == 0 || all[0].Due.IsZero() {
+		return nil
+	}
+	return demand(&all[0], holdfast.Money{AmountMinor: o.InvoiceDueMinor(), Currency: o.Amount.Currency}, l)
+}
+
+// demand returns the sentences that ask for the payment of an invoice. r.Due must be set.
+func demand(r *holdfast.Receipt, due holdfast.Money, l *locale.Locale) []string {
 	sentences := []string{l.Text("Please pay {amount} by {day}, and give the reference {number}.",
 		"amount", l.Money(due), "day", l.Day(DueAt(r)), "number", r.Number)}
 	if r.PayTo != "" {

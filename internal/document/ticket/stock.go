@@ -67,11 +67,12 @@ func (s *sheet) drawStock(t Printable) error {
 		s.Text(x, s.Text(x, seatTop, width-4, small, f.Label), width-4, pdf.Style{Size: 18, Bold: true}, f.Value)
 		x += width
 	}
-	var holder []string
-	for _, f := range t.HolderFields(s.l) {
-		holder = append(holder, f.Value)
+	// The name comes last, because a long line is cut off, and the door must see the price type.
+	last := []string{t.OneOf(s.l)}
+	for _, f := range slices.Backward(t.HolderFields(s.l)) {
+		last = append(last, f.Value)
 	}
-	line(stockMargin+stockCodeSide+11, pdf.Style{Size: 9}, append(holder, t.OneOf(s.l))...)
+	line(stockMargin+stockCodeSide+11, pdf.Style{Size: 9}, last...)
 	return nil
 }
 

@@ -118,7 +118,7 @@ func TestNameIsCorrectedWithoutAnAddress(t *testing.T) {
 	order := gala + "/orders/" + h.ID.Order().String()
 	b := s.as(holdfast.RoleSupport)
 	b.post(order+"/buyer", "name", " ").want(200, "nothing was sent").lacks(" required")
-	b.post(order+"/buyer", "name", "Ida\nQuux").want(200, "cannot be printed")
+	b.post(order+"/buyer", "name", "Ida\nQuux").want(200, "one printable line")
 	b.post(order+"/buyer", "name", "Ida Quux").want(200, "no mail was sent", "<h2>Ida Quux")
 }
 

@@ -158,6 +158,9 @@ func TestCashierLeavesOutFeesAndWritesAnInvoice(t *testing.T) {
 		want(200, `name="without_fees" checked`).find(`/orders/(ord_\w+)/tickets.pdf`)
 	b.get(gala+"/orders/"+order).want(200, "Invoice to Hill School, 1 Hill Road", "Invoice E1-000001")
 
+	page := b.get(gala + "/orders/" + order).find(`href="[^"]*(/o/[^"]*)"`)
+	s.stranger().get(page).want(200, "Please pay €25.00 by 15 July 2040", "IBAN DE02")
+
 	documents := "/dashboard/api/events/gala/orders/" + order + "/receipts"
 	issued := b.get(documents).want(200, `"2040-07-15"`, `"IBAN DE02"`).text
 	b.post(gala+"/orders/"+order+"/invoice").want(200, "the invoice is paid")

@@ -67,6 +67,9 @@ func sell(c *Call, in *organizer.SellRequest) (out organizer.Order, err error) {
 		return out, err
 	}
 	holds, err := c.holdAll(parts)
+	if err == nil && len(holds) > 1 && in.TotalMinor != nil {
+		err = c.checkGroupTotal(in, holds)
+	}
 	for i := 0; i < len(holds) && err == nil; i++ {
 		if err = c.sellHold(&parts[i], by, &holds[i]); err != nil && i > 0 {
 			err = &holdfast.Error{Kind: holdfast.Unknown, Op: "sell", Err: err,
@@ -97,6 +100,7 @@ func sell(c *Call, in *organizer.SellRequest) (out organizer.Order, err error) {
 			out = c.ShowOrder(o)
 		default:
 			out.SoldWith = append(out.SoldWith, o.Code.String())
+			out.SaleTotalMinor = cmp.Or(out.SaleTotalMinor, out.Amount.AmountMinor) + o.Amount.AmountMinor
 		}
 	}
 	return out, nil
@@ -114,9 +118,11 @@ func splitGroup(in *organizer.SellRequest) (parts []organizer.SellRequest, _ err
 		return []organizer.SellRequest{*in}, nil
 	case in.Best > groupOrdersMax*most:
 		return nil, notSold("best", "%d tickets, at most %d", in.Best, groupOrdersMax*most)
-	case len(Selections(&in.Selection)) > 1, len(in.Answers) > 0, in.TotalMinor != nil:
-		return nil, notSold("best", "more than %d tickets need several orders: give no other seats, extras, answers or total",
-			most)
+	case len(Selections(&in.Selection)) > 1, len(in.Answers) > 0:
+		return nil, notSold("best", "more than %d tickets need several orders: give no other seats and no extras, and "+
+			"skip the questions", most)
+	case len(in.PriceTypes) > in.Best:
+		return nil, notSold("price_types", "%d for %d tickets", len(in.PriceTypes), in.Best)
 	}
 	count := (in.Best + most - 1) / most
 	for i := range count {
@@ -124,6 +130,7 @@ func splitGroup(in *organizer.SellRequest) (parts []organizer.SellRequest, _ err
 		to := in.Best * (i + 1) / count
 		part := *in
 		part.Best = to - from
+		part.TotalMinor = nil // see checkGroupTotal
 		part.PriceTypes = in.PriceTypes[min(from, len(in.PriceTypes)):min(to, len(in.PriceTypes))]
 		if part.IdempotencyKey != "" {
 			part.IdempotencyKey += fmt.Sprint(" ", i)
@@ -131,6 +138,26 @@ func splitGroup(in *organizer.SellRequest) (parts []organizer.SellRequest, _ err
 		parts = append(parts, part)
 	}
 	return parts, nil
+}
+
+// checkGroupTotal refuses a sale in several orders if they do not cost its total together, unless it has begun.
+func (c *Call) checkGroupTotal(in *organizer.SellRequest, holds []holdfast.Hold) error {
+	sum := holdfast.Money{Currency: c.Event.Spec.Currency}
+	for _, h := range holds {
+		total, err := c.totalOf(in, &h)
+		if err != nil || h.State == holdfast.HoldSold {
+			return err
+		}
+		sum.AmountMinor += total.AmountMinor
+	}
+	return checkTotal(in, sum)
+}
+
+func checkTotal(in *organizer.SellRequest, total holdfast.Money) error {
+	if in.TotalMinor != nil && *in.TotalMinor != total.AmountMinor {
+		return notSold("total_minor", "the tickets cost %s %s now", total.Decimal(), strings.ToUpper(string(total.Currency)))
+	}
+	return nil
 }
 
 // holdAll returns a hold for each part of a sale, all in one section. After an error it returns those that it has made.
@@ -191,7 +218,7 @@ func Selections(s *organizer.Selection) (all []client.Selection) {
 // sellHold stores the customer's data, and sells the hold. If that is sold already, it changes nothing, and succeeds if
 // the sale was the same.
 func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *holdfast.Hold) (err error) {
-	sale := client.SellRequest{Event: c.Event.EventRef, Hold: h.ID, SaleKind: by, Amount: h.Total(),
+	sale := client.SellRequest{Event: c.Event.EventRef, Hold: h.ID, SaleKind: by,
 		Payment: strings.TrimSpace(in.Reference), InvoiceOpen: by == holdfast.SoldByInvoice && !in.Paid,
 		WithoutFees: in.WithoutFees}
 	customer := person.Person{Name: strings.TrimSpace(in.Name), Mail: strings.TrimSpace(in.Mail)}
@@ -201,15 +228,15 @@ func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *hold
 		}
 	}
 	isSold := h.State == holdfast.HoldSold
-	if in.WithoutFees {
-		if sale.Amount, err = c.totalWithoutFees(h); err != nil {
-			return err
-		}
+	if len(sale.Payment) > holdfast.PaymentRefBytesMax {
+		return notSold("reference", "shorten it by %d characters", len([]rune(sale.Payment[holdfast.PaymentRefBytesMax:])))
+	}
+	if sale.Amount, err = c.totalOf(in, h); err != nil {
+		return err
 	}
 	if !isSold {
-		if in.TotalMinor != nil && *in.TotalMinor != sale.Amount.AmountMinor {
-			return notSold("total_minor", "the tickets cost %s %s now", sale.Amount.Decimal(),
-				strings.ToUpper(string(sale.Amount.Currency)))
+		if err := checkTotal(in, sale.Amount); err != nil {
+			return err
 		}
 		if customer.Answers, err = checkAnswers(c.Event, h.Seats, in); err != nil {
 			return err
@@ -242,8 +269,11 @@ func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *hold
 	return err
 }
 
-// totalWithoutFees returns what a hold costs without the event's fees or, if it is sold, what it was sold for.
-func (c *Call) totalWithoutFees(h *holdfast.Hold) (holdfast.Money, error) {
+// totalOf returns what a hold costs in a sale or, if it is sold, what it was sold for.
+func (c *Call) totalOf(in *organizer.SellRequest, h *holdfast.Hold) (holdfast.Money, error) {
+	if !in.WithoutFees {
+		return h.Total(), nil
+	}
 	if h.State == holdfast.HoldSold {
 		o, err := c.DataClient.GetOrder(c, c.Event.EventRef, h.ID.Order())
 		return o.Amount, err

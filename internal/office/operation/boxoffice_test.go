@@ -20,8 +20,17 @@ func TestASchoolOfAHundredIsSoldOnceAndSitsTogether(t *testing.T) {
 		Selection:   organizer.Selection{Best: 100},
 		By:          "invoice",
 	}
+	sale.TotalMinor = new(int64(1000_00))
+	if err := s.send(s.owner, stepOf(organizer.Sell, sale)); !strings.Contains(fmt.Sprint(err), "cost 2000.00") {
+		t.Errorf("the total of one order: %v", err)
+	}
+	sale.IdempotencyKey = "again"
+	sale.TotalMinor = new(int64(2000_00))
 	for range 2 {
 		first := do(s, organizer.Sell, sale)
+		if first.SaleTotalMinor != 2000_00 {
+			t.Errorf("the sale costs %d", first.SaleTotalMinor)
+		}
 		rows := map[string]int{}
 		for _, code := range append(first.SoldWith, first.Code) {
 			for _, ticket := range do(s, organizer.GetOrder, organizer.OrderRef{Event: "gala", Order: code}).Tickets {
@@ -36,6 +45,7 @@ func TestASchoolOfAHundredIsSoldOnceAndSitsTogether(t *testing.T) {
 	// The first half of this group would fit.
 	sale.IdempotencyKey = "too many"
 	sale.Best = 120
+	sale.TotalMinor = nil
 	if err := s.send(s.owner, stepOf(organizer.Sell, sale)); err == nil || errors.Is(err, holdfast.Unknown) {
 		t.Errorf("a group for which the hall has no room: %v", err)
 	}

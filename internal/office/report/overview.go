@@ -193,6 +193,7 @@ func alerts(s *view.Sales) []organizer.Alert {
 		"These buyers may lack their tickets. Correct the addresses and send them again.")
 	add(p.StuckWebhooks, "Webhooks refused", "Your own system has not been told of these orders.")
 	add(p.UnpaidOrders, "Orders unpaid", "The money could not be captured. The buyers are asked to pay again.")
+	add(p.UsedReturns, "Returned tickets that have entered", "They are not refunded unless you refund them.")
 	add(p.Disputes, "Payments disputed", "The tickets are suspended. Answer the disputes at the payment provider.")
 	return all
 }

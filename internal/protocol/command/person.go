@@ -24,7 +24,12 @@ type CorrectPerson struct {
 	Ciphertext []byte `cbor:"2,keyasint,omitempty" audit:"secret"`
 	// Mail does what MailOrder does with MailHash, in the same step, so that no other correction comes between.
 	Mail     bool              `cbor:"3,keyasint,omitzero"`
-	MailHash holdfast.MailHash `cbor:"4,keyasint,omitzero" audit:"secret"`
+	MailHash holdfast.MailHash `cbor:"4,keyasint,omitzero" audit:"-"`
+}
+
+// AuditValues shows the same as for a MailOrder.
+func (c *CorrectPerson) AuditValues() map[string]any {
+	return (&MailOrder{Order: c.Order, MailHash: c.MailHash}).AuditValues()
 }
 
 func (c *CorrectPerson) Validate() error {

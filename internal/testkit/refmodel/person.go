@@ -1,6 +1,7 @@
 package refmodel
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -13,7 +14,6 @@ func (m *model) putPerson(e *modelEvent, c *command.PutPerson) holdfast.Outcome 
 	_, outcome := m.findHold(e, c.Hold)
 	if outcome == holdfast.OK {
 		e.persons[c.Hold] = c.Ciphertext
-		m.callWebhook(m.findOrder(e, c.Hold.Order()), modelEffect{reason: holdfast.NotificationDetailsChanged})
 	}
 	return outcome
 }
@@ -36,6 +36,14 @@ func (m *model) erasePerson(e *modelEvent, c *command.ErasePerson) holdfast.Outc
 	}
 	if h := m.findOrder(e, c.Hold.Order()); h != nil && (h.hasAddress() || e.persons[c.Hold] != nil) {
 		m.callWebhook(h, modelEffect{reason: holdfast.NotificationErased})
+	}
+	byID := func(a, b *modelHold) int { return bytes.Compare(a.id[:], b.id[:]) }
+	for _, h := range slices.SortedFunc(slices.Values(e.orders), byID) {
+		for _, x := range h.order.transfers {
+			if x.ID.Hold() == c.Hold && x.MailHash != (holdfast.MailHash{}) && !x.AcceptedAt.IsZero() {
+				m.callWebhook(h, modelEffect{reason: holdfast.NotificationErased, tickets: []holdfast.TicketNumber{x.Ticket}})
+			}
+		}
 	}
 	delete(e.persons, c.Hold)
 	e.eraseMailHash(c.Hold)

@@ -2054,7 +2054,8 @@ components:
         manual_refunds: {items: {$ref: '#/components/schemas/ManualRefund'}, type: array, description: their amounts count towards refunded_minor}
         paid_by: {$ref: '#/components/schemas/DateMove', description: 'If the tickets came from another date: the order that has paid for them, and from which their refunds come.'}
         moved_to: {items: {$ref: '#/components/schemas/DateMove'}, type: array, description: 'the orders that replace tickets of this one, oldest first'}
-        sold_with: {items: {type: string}, type: array, description: 'Only in the answer to a sale of more tickets than an order can have: the codes of the other orders.'}
+        sold_with: {items: {type: string}, type: array, description: 'Only in the answer to a sale of more tickets than an order can have: the codes of the other orders, and what all cost together.'}
+        sale_total_minor: {type: integer}
         tickets: {items: {$ref: '#/components/schemas/OrderTicket'}, type: array}
         ledger: {items: {$ref: '#/components/schemas/LedgerEntry'}, type: array}
         shard: {type: integer}
@@ -2395,7 +2396,8 @@ components:
         manual_refunds: {items: {$ref: '#/components/schemas/ManualRefund'}, type: array, description: their amounts count towards refunded_minor}
         paid_by: {$ref: '#/components/schemas/DateMove', description: 'If the tickets came from another date: the order that has paid for them, and from which their refunds come.'}
         moved_to: {items: {$ref: '#/components/schemas/DateMove'}, type: array, description: 'the orders that replace tickets of this one, oldest first'}
-        sold_with: {items: {type: string}, type: array, description: 'Only in the answer to a sale of more tickets than an order can have: the codes of the other orders.'}
+        sold_with: {items: {type: string}, type: array, description: 'Only in the answer to a sale of more tickets than an order can have: the codes of the other orders, and what all cost together.'}
+        sale_total_minor: {type: integer}
         tickets: {items: {$ref: '#/components/schemas/OrderTicket'}, type: array}
         ledger: {items: {$ref: '#/components/schemas/LedgerEntry'}, type: array}
         shard: {type: integer}
@@ -2604,9 +2606,10 @@ components:
         stuck_webhooks: {$ref: '#/components/schemas/Problem'}
         unpaid_orders: {$ref: '#/components/schemas/Problem'}
         disputes: {$ref: '#/components/schemas/Problem', description: open disputes}
+        used_returns: {$ref: '#/components/schemas/Problem', description: used_returns counts the returned tickets that turn out to have entered. Staff decide about their refunds.}
       additionalProperties: false
       type: object
-      required: [recent_paid, recent_unpaid, stuck_payments, stuck_refunds, stuck_mails, stuck_webhooks, unpaid_orders, disputes]
+      required: [recent_paid, recent_unpaid, stuck_payments, stuck_refunds, stuck_mails, stuck_webhooks, unpaid_orders, disputes, used_returns]
       description: Problems counts issues that may need the organizer's attention.
     Profile:
       properties:

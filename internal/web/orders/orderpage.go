@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/document/receipt"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/present"
 	"github.com/holdfast-db/holdfast/internal/web/server"
@@ -50,11 +51,19 @@ func (s *Service) orderPage(r *server.Request, link ticketLink) error {
 		!slices.ContainsFunc(order.Tickets, func(t holdfast.Ticket) bool { return !t.Refunded }) {
 		v.State = page.OrderRefunded // the refund follows the capture
 	}
-	if v.State == page.OrderRefunded && order.Amount.AmountMinor == 0 { // a free order has no money to refund
+	hadNoMoney := order.Amount.AmountMinor == 0 || summary.WasNeverPaid()
+	if v.State == page.OrderRefunded && hadNoMoney {
 		v.State = page.OrderCancelled
 	}
 	if order.Disputed {
 		v.State = page.OrderDisputed
+	}
+	if order.InvoiceOpen {
+		documents, err := s.cfg.Client.OrderReceipts(r.Context(), r.Event.Ref, order.ID)
+		if err != nil {
+			return err
+		}
+		v.Reminder = receipt.Reminder(&order, documents, p.Locale)
 	}
 	v.ForStaff = link.ofStaff
 	buyer := s.holderOf(p.Request, link)

@@ -399,7 +399,8 @@ type OrderView struct {
 	Changes  []Change
 	NewTotal holdfast.Money
 	Refunded holdfast.Money
-	Receipts []Link // the PDFs of the receipt and the credit notes, oldest first
+	Receipts []Link   // the PDFs of the receipt and the credit notes, oldest first
+	Reminder []string // the sentences that ask for the payment of an open invoice
 	// FailedRefund is the amount whose refund failed. The organizer must repay it some other way.
 	FailedRefund  holdfast.Money
 	Mail          string // masked, such as a…@example.org; may be empty

@@ -116,7 +116,7 @@ func CleanBilling(b Billing) (Billing, error) {
 }
 
 func invalidLine(field string) error {
-	return invalidField(field, "longer than %d characters, or has characters that cannot be printed", nameMax)
+	return invalidField(field, "not one printable line of at most %d characters", nameMax)
 }
 
 // plausibleName reports whether s is one printable line within the size limit. Zero-width joiners are allowed because
