@@ -247,7 +247,19 @@ func (c *Cluster) leaderNode(shard holdfast.ShardID) *node.Node {
 }
 
 // Leader returns the address of the member that leads shard 1.
-func (c *Cluster) Leader() string { return c.members.Processes[c.leader(1)].Address }
+func (c *Cluster) Leader() string {
+	var i int
+	// A member that has just handed over still counts as serving for a moment.
+	c.await("the leader knows that it leads", func() bool {
+		i = c.members.Leader(1)
+		if i < 0 {
+			return false
+		}
+		routes := c.members.Nodes[i].Routes()
+		return routes.Shards[1].Leader == routes.Node
+	})
+	return c.members.Processes[i].Address
+}
 
 // StepDown ends the term of every shard's leader, and returns when the next member leads. A single member is elected
 // again. Either way, the new leader knows nothing of the workers' leases and the payment provider's budgets.
