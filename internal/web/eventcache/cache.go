@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
@@ -47,6 +48,9 @@ const (
 	// refreshInterval is how often an event's settings are reloaded. Prices and rules may change during the sale.
 	refreshInterval = 5 * time.Second
 	readTimeout     = 5 * time.Second // for one read from the cluster
+	// revisitWindow is the time within which an offloaded event must be requested again to enter the cache.
+	revisitWindow = 10 * time.Second
+	visitedMax    = 10_000
 	// draftReloadPause is the minimum time between two reads that requests for drafts cause.
 	draftReloadPause = 50 * time.Millisecond
 	draftReadTimeout = time.Second
@@ -63,6 +67,8 @@ type Cache struct {
 	byName  map[string]*Event
 	byID    map[holdfast.EventID]*Event
 	loading map[string]*pendingLoad
+
+	visited cache.Cache[holdfast.EventID, bool] // the offloaded events that were requested within revisitWindow
 
 	draftLock        chan struct{} // held by reloadDraft
 	draftReadEndedAt time.Time     // guarded by draftLock
@@ -83,8 +89,8 @@ func New(ctx context.Context, wg *sync.WaitGroup, cfg Config) *Cache {
 	cfg.LeaderTimeout = cmp.Or(cfg.LeaderTimeout, leaderTimeoutDefault)
 	cfg.EventsMax = cmp.Or(cfg.EventsMax, eventsMaxDefault)
 	return &Cache{EventList: newEventList(ctx, cfg.Client, cfg.Now), cfg: cfg, ctx: ctx, wg: wg,
-		draftLock: make(chan struct{}, 1),
-		byName:    map[string]*Event{}, byID: map[holdfast.EventID]*Event{}, loading: map[string]*pendingLoad{}}
+		draftLock: make(chan struct{}, 1), visited: cache.Cache[holdfast.EventID, bool]{Max: visitedMax},
+		byName: map[string]*Event{}, byID: map[holdfast.EventID]*Event{}, loading: map[string]*pendingLoad{}}
 }
 
 // Get returns an event by its name or its id. Drafts are hidden from visitors, so they are reported as not found.
@@ -196,9 +202,16 @@ func (c *Cache) runLoad(l *pendingLoad, ref holdfast.EventRef) {
 	if errors.Is(err, holdfast.NotFound) {
 		event, err = c.cfg.Client.Event(ctx, ref) // a follower may not know the event yet: ask the leader
 	}
+	if err == nil && c.isRarelyVisited(&event) {
+		l.event = Snapshot(event, c.cfg.Now())
+		c.cfg.Prepare(l.event)
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.loading, ref.Name)
+	if l.event != nil {
+		return
+	}
 	if err == nil && len(c.byName) >= c.cfg.EventsMax {
 		err = c.evictOldest()
 	}
@@ -209,6 +222,17 @@ func (c *Cache) runLoad(l *pendingLoad, ref holdfast.EventRef) {
 	l.event = c.watch(event)
 	c.byName[event.Name] = l.event
 	c.byID[event.ID] = l.event
+}
+
+// isRarelyVisited notes a visit, and reports whether it is the first in a while to an offloaded event. Such a visit is
+// answered from one read. A crawler would otherwise fill the cache with watches, each of which makes a node load a file.
+func (c *Cache) isRarelyVisited(event *view.Event) bool {
+	if !event.Offloaded {
+		return false
+	}
+	_, again := c.visited.Get(event.ID)
+	c.visited.Set(event.ID, true, revisitWindow)
+	return !again
 }
 
 // watch creates the cache entry for an event and keeps it up to date in the background.

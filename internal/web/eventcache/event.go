@@ -113,7 +113,7 @@ func newEvent(event view.Event, leaderTimeout time.Duration, now time.Time) *Eve
 	return e
 }
 
-// Snapshot returns an Event that is in no cache and is never updated, for a preview.
+// Snapshot returns an Event that is in no cache and is never updated, for a preview or a single request.
 func Snapshot(event view.Event, now time.Time) *Event { return newEvent(event, time.Hour, now) }
 
 // Settings returns the cached event: its Spec, seat layout and current prices. Callers must not modify the result.

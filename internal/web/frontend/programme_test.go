@@ -135,3 +135,18 @@ func TestOffloadedEventsKeepTheirAddresses(t *testing.T) {
 		b.get(s, path).want(http.StatusNotFound)
 	}
 }
+
+func TestOneVisitToAnOffloadedEventStartsNoWatch(t *testing.T) {
+	spec := hallSpec("past")
+	spec.Organization = "opera"
+	g := newTestCluster(t, spec)
+	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.SetSale{State: holdfast.SaleClosed}))
+	must(t, admin.Of(g.client).OffloadEvent(t.Context(), g.event))
+	s := g.serve()
+	for watched := range 2 {
+		newBrowser(t).get(s, "/e/"+g.event.Name).want(200)
+		if got := len(s.events.Cached()); got != watched {
+			t.Errorf("after %d visits, %d events are watched", watched+1, got)
+		}
+	}
+}
