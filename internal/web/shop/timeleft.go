@@ -46,6 +46,9 @@ func ShowTimer(p *server.PageRequest, h holdfast.Hold, session queue.Status) {
 	case !h.ID.IsZero():
 		t.Hold = h.ID.String()
 		t.RemainingMs = h.TimeLeft().Milliseconds()
+		if h.State == holdfast.HoldHeld { // at 0 the timer is hidden, and the page would not notice the expiry
+			t.RemainingMs = max(t.RemainingMs, 1)
+		}
 		t.Extendable = mayExtend(p.Request, h)
 	case session.State == holdfast.EntryAdmitted:
 		// In whole seconds, so that visitors who have just arrived see the same page.
