@@ -101,12 +101,18 @@ func TestReadsThatSpanDatesAreTheSameWhenThoseAreOffloaded(t *testing.T) {
 	}
 }
 
-func TestARepeatedMoveAnswersWithItsOwnOrder(t *testing.T) {
+// newShopWithTwoDates returns a shop that sells the dates may and june.
+func newShopWithTwoDates(t *testing.T) *shop {
 	s := newShop(t)
-	do(s, organizer.CreateEvent, organizer.EventFile{File: strings.Replace(galaFile, "starts: 2091-05-02 21:00",
-		"dates: [{name: may, starts: 2091-05-02 21:00}, {name: june, starts: 2091-06-02 21:00}]", 1)})
+	do(s, organizer.CreateEvent, fileOf("gala", "starts: 2091-05-02 21:00",
+		"dates: [{name: may, starts: 2091-05-02 21:00}, {name: june, starts: 2091-06-02 21:00}]"))
 	do(s, organizer.OpenSale, organizer.EventAction{Event: "may"})
 	do(s, organizer.OpenSale, organizer.EventAction{Event: "june"})
+	return s
+}
+
+func TestARepeatedMoveAnswersWithItsOwnOrder(t *testing.T) {
+	s := newShopWithTwoDates(t)
 	sold := do(s, organizer.Sell, organizer.SellRequest{
 		EventAction: organizer.EventAction{Event: "may"},
 		Selection:   organizer.Selection{Best: 3},
@@ -128,11 +134,7 @@ func TestARepeatedMoveAnswersWithItsOwnOrder(t *testing.T) {
 }
 
 func TestACancelledDateCountsTheRefundOfATicketThatMovedThere(t *testing.T) {
-	s := newShop(t)
-	do(s, organizer.CreateEvent, organizer.EventFile{File: strings.Replace(galaFile, "starts: 2091-05-02 21:00",
-		"dates: [{name: may, starts: 2091-05-02 21:00}, {name: june, starts: 2091-06-02 21:00}]", 1)})
-	do(s, organizer.OpenSale, organizer.EventAction{Event: "may"})
-	do(s, organizer.OpenSale, organizer.EventAction{Event: "june"})
+	s := newShopWithTwoDates(t)
 	order := organizer.OrderAction{Event: "may", Order: do(s, organizer.Sell, organizer.SellRequest{
 		EventAction: organizer.EventAction{Event: "may"},
 		Selection:   organizer.Selection{Best: 3},

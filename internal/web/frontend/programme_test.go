@@ -116,12 +116,17 @@ func TestProgramme(t *testing.T) {
 	}
 }
 
-func TestOffloadedEventsKeepTheirAddresses(t *testing.T) {
+func newOffloadedEvent(t *testing.T) *testCluster {
 	spec := hallSpec("past")
 	spec.Organization = "opera"
 	g := newTestCluster(t, spec)
 	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.SetSale{State: holdfast.SaleClosed}))
 	must(t, admin.Of(g.client).OffloadEvent(t.Context(), g.event))
+	return g
+}
+
+func TestOffloadedEventsKeepTheirAddresses(t *testing.T) {
+	g := newOffloadedEvent(t)
 	s := g.serve()
 	b := newBrowser(t)
 	for _, path := range []string{"/", "/organizers/opera"} {
@@ -137,11 +142,7 @@ func TestOffloadedEventsKeepTheirAddresses(t *testing.T) {
 }
 
 func TestOneVisitToAnOffloadedEventStartsNoWatch(t *testing.T) {
-	spec := hallSpec("past")
-	spec.Organization = "opera"
-	g := newTestCluster(t, spec)
-	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.SetSale{State: holdfast.SaleClosed}))
-	must(t, admin.Of(g.client).OffloadEvent(t.Context(), g.event))
+	g := newOffloadedEvent(t)
 	s := g.serve()
 	for watched := range 2 {
 		newBrowser(t).get(s, "/e/"+g.event.Name).want(200)
