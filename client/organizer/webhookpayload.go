@@ -14,5 +14,5 @@ type OrderChange struct {
 	// webhook gets personal data.
 	Order       Order    `json:"order"`
 	Tickets     []string `json:"tickets,omitempty"`      // the names of those that were refunded, moved, passed on or returned
-	RefundMinor int64    `json:"refund_minor,omitempty"` // what the buyer got back this time
+	RefundMinor int64    `json:"refund_minor,omitempty"` // what the buyer gets back this time
 }

@@ -252,7 +252,7 @@ type Notification struct {
 func NotificationFor(e holdfast.Effect) Notification {
 	n := Notification{Effect: e.ID, Event: e.Event, Order: e.Hold.Order(), Reason: e.Reason, Tickets: e.Tickets,
 		Transfer: e.Transfer, Subject: e.Subject, Text: e.Text}
-	if e.Reason == holdfast.NotificationRefunded {
+	if e.Reason == holdfast.NotificationRefunded || e.Reason == holdfast.NotificationRefundGranted {
 		n.Amount = e.Amount
 	}
 	return n

@@ -94,8 +94,9 @@ type priceWorld struct {
 	events []*pricedEvent
 
 	mu       sync.Mutex
-	mails    map[string]string // the text of the last mail, by address
-	webhooks map[string]priceWebhook
+	mails    map[string]string       // the text of the last mail, by address
+	webhooks map[string]priceWebhook // the one that arrived last
+	granted  map[string]priceWebhook // the last order.refund_granted
 }
 
 type pricedEvent struct {
@@ -154,7 +155,7 @@ type priceWebhook struct {
 
 func newPriceWorld(t *testing.T, seed uint64) *priceWorld {
 	w := &priceWorld{t: t, random: rand.New(rand.NewPCG(seed, 13)), g: newEmptyCluster(t, testcluster.Config{}),
-		mails: map[string]string{}, webhooks: map[string]priceWebhook{}}
+		mails: map[string]string{}, webhooks: map[string]priceWebhook{}, granted: map[string]priceWebhook{}}
 	w.bank = newBank(w.g)
 	year, month, day := time.Now().Date()
 	w.setTime(time.Date(year, month, day+2, 12, 0, 0, 0, time.FixedZone("Tokyo", 9*3600)))
@@ -194,13 +195,19 @@ func (w *priceWorld) Deliver(_ context.Context, m mail.Message) error {
 
 // ServeHTTP receives a webhook.
 func (w *priceWorld) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
-	var body struct{ Data priceWebhook }
+	var body struct {
+		Type string
+		Data priceWebhook
+	}
 	if err := json.NewDecoder(r.Body).Decode(&body); err != nil {
 		w.t.Error(err)
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.webhooks[body.Data.Order.ID] = body.Data
+	if body.Type == "order.refund_granted" {
+		w.granted[body.Data.Order.ID] = body.Data
+	}
 }
 
 func (w *priceWorld) parse(e *pricedEvent) eventspec.Spec {
@@ -506,6 +513,7 @@ func (w *priceWorld) checkMessages(e *pricedEvent, o *followedOrder, code string
 	w.mu.Lock()
 	text := w.mails[o.address]
 	hook := w.webhooks[o.id.String()]
+	granted := w.granted[o.id.String()]
 	w.mu.Unlock()
 	letter, bill, _ := strings.Cut(text, "Order "+code)
 	var totals []int64
@@ -531,6 +539,7 @@ func (w *priceWorld) checkMessages(e *pricedEvent, o *followedOrder, code string
 		w.same("tickets in the refund mail",
 			strings.Count(letter, ", seat ")+strings.Count(letter, "Parking"), len(names))
 		w.same("the refund's webhook", []any{hook.RefundMinor, hook.Tickets}, []any{o.lastRefund, names})
+		w.same("the webhook of its grant", []any{granted.RefundMinor, granted.Tickets}, []any{o.lastRefund, names})
 	}
 	var want []any
 	for _, l := range o.tickets {
