@@ -85,22 +85,23 @@ func (c *Client) ReportRefunds(ctx context.Context, req RefundReport) error {
 	return err
 }
 
-// DisputeRequest reports the state of a chargeback.
+// DisputeRequest reports the state of a dispute.
 type DisputeRequest struct {
 	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	Event     holdfast.EventRef
 	Payment   string
 	State     holdfast.DisputeState
 	Amount    holdfast.Money
-	// UnlessWon keeps a late report from opening a dispute that was won meanwhile: the error is then
-	// holdfast.DisputeAlreadyWon. Read the dispute again, and if it is still open, report it without UnlessWon.
-	UnlessWon bool
+	Dispute   holdfast.DisputeID // tells several disputes of the payment apart
+	// Refundable is true if the provider still refunds the payment while the dispute is undecided.
+	Refundable bool
 }
 
-// ReportDispute records the state of a chargeback. While it is open, the order's tickets are suspended.
+// ReportDispute records the state of a dispute. While it is open, the order's tickets are suspended. A report that is
+// older than the recorded state changes nothing.
 func (c *Client) ReportDispute(ctx context.Context, req DisputeRequest) error {
 	_, err := c.conn().Submit(ctx, req.Event, &command.Dispute{Header: command.Header{ID: req.CommandID},
-		Payment: req.Payment, State: req.State, Amount: req.Amount, UnlessWon: req.UnlessWon})
+		Payment: req.Payment, State: req.State, Amount: req.Amount, Dispute: req.Dispute, Refundable: req.Refundable})
 	return err
 }
 

@@ -151,7 +151,7 @@ func (s *state) addToSums(x *orderindex.Index, e *event, o *orderRecord, q *even
 			sum.TaxMinor = amount.TaxMinor
 			sum.SalesMinor = amount.Minor
 		}
-		if !isSale {
+		if !entry.Kind.HasReceipt() {
 			sum.CreditsMinor = sum.SalesMinor
 			sum.SalesMinor = 0
 		}

@@ -128,7 +128,7 @@ func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 	case m.state.wallMs >= m.state.returnUntilMs(e, m.state.holds.At(slot).Order),
 		paid.Payment == 0 && m.state.detailsOf(paid).RemainingMinor > 0, own == 0:
 		return holdfast.ReturnNotAllowed
-	case paid.Payment != 0 && m.state.payments.At(paid.Payment).Dispute == holdfast.DisputeOpened:
+	case paid.Payment != 0 && m.state.payments.At(paid.Payment).refundsWait():
 		return holdfast.OrderDisputed
 	}
 	plan := m.refundInFull(m.state.holds.At(slot).Order, own, true)

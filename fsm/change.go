@@ -59,10 +59,13 @@ var (
 	changeProviderRefund = booked(holdfast.LedgerProviderRefund, holdfast.NotificationRefunded, itemized)
 
 	changeDisputed = map[holdfast.DisputeState]changeKind{
-		holdfast.DisputeOpened: booked(holdfast.LedgerDisputeOpened, holdfast.NotificationDisputed, mailsAll),
-		holdfast.DisputeWon:    booked(holdfast.LedgerDisputeWon, holdfast.NotificationDisputeWon, mailsAll),
-		holdfast.DisputeLost:   booked(holdfast.LedgerChargeback, holdfast.NotificationDisputeLost, mailsAll),
+		holdfast.DisputeOpened:  booked(holdfast.LedgerDisputeOpened, holdfast.NotificationDisputed, mailsAll),
+		holdfast.DisputeWon:     booked(holdfast.LedgerDisputeWon, holdfast.NotificationDisputeWon, mailsAll),
+		holdfast.DisputeLost:    booked(holdfast.LedgerChargeback, holdfast.NotificationDisputeLost, mailsAll),
+		holdfast.DisputeInquiry: booked(holdfast.LedgerDisputeInquiry, holdfast.NotificationInquiry, 0),
+		holdfast.DisputeClosed:  booked(holdfast.LedgerDisputeWon, holdfast.NotificationDisputeWon, mailsAll),
 	}
+	changeChargebackReversed = booked(holdfast.LedgerChargebackReversed, holdfast.NotificationDisputeWon, mailsAll)
 
 	changeDetails = listed(holdfast.HistoryDetailsChanged, holdfast.NotificationDetailsChanged, 0)
 	changeAddress = listed(holdfast.HistoryAddressChanged, holdfast.NotificationAddressChanged, 0)

@@ -76,7 +76,7 @@ func (c *checker) checkOutbox(p *paymentRecord) {
 		ok = kind == holdfast.EffectCapture
 	case holdfast.PaymentCaptured:
 		ok = kind == holdfast.EffectRefund && p.Owed > 0 ||
-			kind == 0 && (p.Owed == p.EarlierRefunds || p.Dispute == holdfast.DisputeOpened)
+			kind == 0 && (p.Owed == p.EarlierRefunds || p.refundsWait())
 		ok = ok && (p.Order != 0 || p.Owed > 0)
 	case holdfast.PaymentVoided, holdfast.PaymentFailed, holdfast.PaymentReturned:
 		ok = kind == 0 && p.EndedMs > 0 && p.Order == 0
@@ -167,7 +167,7 @@ func (c *checker) checkEffects() {
 			return false
 		}
 		x := c.state.effects.At(slot)
-		r := effectPriority(x)
+		r := c.state.effectPriority(x)
 		c.require(x.State == holdfast.EffectPending && x.NotBefore <= c.state.clock, RuleOutbox,
 			"%s is due, but it is %s until %d", x.ID, x.State, x.NotBefore)
 		c.require(ready == 0 || last.Before(r), RuleOutbox, "%s is out of order among the due effects", x.ID)

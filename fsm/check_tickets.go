@@ -107,6 +107,8 @@ func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDet
 				"%s has a %s of %d whose parts add up to %d", id, record.Kind, record.AmountMinor, entry.Total())
 		case holdfast.LedgerChargeback:
 			chargedBack += record.AmountMinor
+		case holdfast.LedgerChargebackReversed:
+			chargedBack -= record.AmountMinor
 		}
 	}
 	if !slices.IsSortedFunc(records, func(a, b *entryRecord) int { return int(a.AtMs - b.AtMs) }) ||

@@ -1,70 +1,167 @@
 package fsm
 
 import (
+	"slices"
+
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// dispute records that a buyer disputes a payment with their bank. While the dispute is open, the ticket is suspended
-// and refunds are delayed. If the organizer loses the dispute, the disputed amount is deducted first from the order's
-// value, then from fees retained on earlier refunds, and last from refunds that have not started yet.
+// This file implements disputes. docs/concepts/payments.md has the rules in words.
+
+// disputeRecord is one dispute of a payment. State is 0 in an unused record.
+type disputeRecord struct {
+	AmountMinor int64
+	ValueMinor  int64 // the part of a chargeback that was taken from the order's remaining value
+	ID          holdfast.DisputeID
+	State       holdfast.DisputeState
+	Refundable  bool
+}
+
+// disputedTimesMax says how many times its payment a dispute can be. It allows for exchange rates, and bounds the sums.
+const disputedTimesMax = 10
+
+// disputes returns the records that are in use.
+func (p *paymentRecord) disputes() []disputeRecord {
+	used := 0
+	for used < len(p.Disputes) && p.Disputes[used].State != 0 {
+		used++
+	}
+	return p.Disputes[:used]
+}
+
+func (p *paymentRecord) hasDispute(state holdfast.DisputeState) bool {
+	return slices.ContainsFunc(p.disputes(), func(d disputeRecord) bool { return d.State == state })
+}
+
+func (p *paymentRecord) hasUndecidedDispute() bool {
+	return slices.ContainsFunc(p.disputes(), func(d disputeRecord) bool { return d.State.IsUndecided() })
+}
+
+// suspendsTickets reports whether a dispute is open or was lost.
+func (p *paymentRecord) suspendsTickets() bool {
+	return p.hasDispute(holdfast.DisputeOpened) || p.hasDispute(holdfast.DisputeLost)
+}
+
+// refundsWait reports whether the provider refuses refunds until the bank has decided.
+func (p *paymentRecord) refundsWait() bool {
+	return slices.ContainsFunc(p.disputes(), func(d disputeRecord) bool { return d.State.IsUndecided() && !d.Refundable })
+}
+
+func (p *paymentRecord) disputeViews() (all []holdfast.Dispute) {
+	for _, d := range p.disputes() {
+		all = append(all, holdfast.Dispute{ID: d.ID, State: d.State, AmountMinor: d.AmountMinor, Refundable: d.Refundable})
+	}
+	return all
+}
+
+// dispute records the state of a dispute that a buyer has opened with their bank.
 func (m *Machine) dispute(c *command.Dispute) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
 		return holdfast.EventUnknown
 	}
 	slot := m.findPaymentByRef([]byte(c.Payment))
-	found := slot != 0 && m.state.payments.At(slot).Event == e.index
-	switch {
-	case found && (c.Amount.Currency != e.spec.Currency || c.Amount.AmountMinor > m.state.payments.At(slot).capturedOrCapturing()):
-		return holdfast.AmountMismatch
-	case !found:
+	if slot == 0 || m.state.payments.At(slot).Event != e.index {
 		return holdfast.PaymentUnknown
 	}
-	p := m.state.payments.At(slot)
-	if p.State != holdfast.PaymentCaptured && p.State != holdfast.PaymentReturned {
+	before := *m.state.payments.At(slot)
+	at := slices.IndexFunc(before.Disputes[:], func(d disputeRecord) bool { return d.ID == c.Dispute || d.State == 0 })
+	switch {
+	case c.Amount.Currency != e.spec.Currency, c.Amount.AmountMinor > disputedTimesMax*before.capturedOrCapturing():
+		return holdfast.AmountMismatch
+	case before.State != holdfast.PaymentCaptured && before.State != holdfast.PaymentReturned:
 		return holdfast.OrderNotPaid
+	case at < 0:
+		return holdfast.DisputesFull
 	}
-	if p.Dispute == holdfast.DisputeLost || p.Dispute == c.State {
+	old := before.Disputes[at]
+	advances := c.State.Follows(old.State)
+	if !advances && (c.State != old.State || !c.State.IsUndecided()) {
 		return holdfast.OK
 	}
-	if c.UnlessWon && p.Dispute == holdfast.DisputeWon && c.State == holdfast.DisputeOpened {
-		return holdfast.DisputeAlreadyWon
-	}
 
-	m.editPayment(slot).Dispute = c.State
-	if effect := p.Effect; effect != 0 {
-		if c.State == holdfast.DisputeOpened {
-			m.deadLetter(effect)
-		} else {
-			m.requeueEffect(effect)
-		}
+	p := m.editPayment(slot)
+	p.Disputes[at] = disputeRecord{AmountMinor: c.Amount.AmountMinor, ID: c.Dispute, State: c.State,
+		Refundable: c.Refundable && c.State.IsUndecided()}
+	switch {
+	case p.Effect == 0:
+	case p.refundsWait():
+		m.deadLetter(p.Effect)
+	case before.refundsWait(), c.State == holdfast.DisputeLost: // the chargeback may have made the refund unnecessary
+		m.requeueEffect(p.Effect)
 	}
-	switch c.State {
-	case holdfast.DisputeOpened:
-		m.bookNote(p.Order, holdfast.LedgerDisputeOpened, c.Amount.AmountMinor)
-	case holdfast.DisputeWon:
-		m.bookNote(p.Order, holdfast.LedgerDisputeWon, c.Amount.AmountMinor)
-	case holdfast.DisputeLost:
-		m.recordChargeback(slot, c.Amount.AmountMinor)
-	}
-	if order := m.state.payments.At(slot).Order; order != 0 {
-		m.record(order, changeDisputed[c.State].of(0, c.Amount.AmountMinor))
-		m.shareDispute(order, changeDisputed[c.State])
+	if advances {
+		m.announceDispute(&before, slot, m.bookDispute(slot, at, old))
 	}
 	m.enqueueRefund(slot)
 	m.requireBalance(slot)
 	return holdfast.OK
 }
 
+// bookDispute books the new state of the payment's dispute with the index at, whose record was old before.
+func (m *Machine) bookDispute(payment uint32, at int, old disputeRecord) change {
+	p := m.editPayment(payment)
+	d := &p.Disputes[at]
+	c := changeDisputed[d.State].of(0, d.AmountMinor)
+	switch {
+	case d.State == holdfast.DisputeLost:
+		p.ChargedBack += d.AmountMinor
+		d.ValueMinor = m.deductFromPayment(payment, holdfast.LedgerChargeback, d.AmountMinor)
+	case old.State == holdfast.DisputeLost:
+		m.reverseChargeback(payment, old)
+		c = changeChargebackReversed.of(0, old.AmountMinor)
+	default:
+		m.bookNote(p.Order, c.ledger, d.AmountMinor)
+	}
+	return c
+}
+
+// reverseChargeback records that the bank has returned the money of a lost dispute. The order gets its value back, and
+// the organizer what the bank had taken beyond that. The rest belongs to refunded tickets, and is owed to the buyer.
+func (m *Machine) reverseChargeback(payment uint32, lost disputeRecord) {
+	p := m.editPayment(payment)
+	p.ChargedBack -= lost.AmountMinor
+	rest := lost.AmountMinor
+	if p.Order != 0 {
+		before := m.state.valueOf(m.state.orders.At(p.Order))
+		after := before
+		restored := min(lost.ValueMinor, before.lines.Total()-before.remaining)
+		after.remaining += restored
+		rest -= restored
+		m.setValue(p.Order, &after)
+		m.book(p.Order, m.state.newEntry(holdfast.LedgerChargebackReversed, lost.AmountMinor, &before, &after))
+	}
+	loss := min(rest, p.ChargebackLoss)
+	p.ChargebackLoss -= loss
+	p.Owed += rest - loss
+	if rest > loss {
+		m.setPaymentState(payment, holdfast.PaymentCaptured) // it may be PaymentReturned
+	}
+}
+
+// announceDispute records a change of a payment's dispute for its order, and for the orders on other dates that it has
+// paid for. The end of a dispute is mailed only if it makes the tickets valid again.
+func (m *Machine) announceDispute(before *paymentRecord, payment uint32, c change) {
+	p := *m.state.payments.At(payment)
+	if p.Order == 0 {
+		return
+	}
+	hasEnded := c.topic == holdfast.NotificationDisputeWon
+	if hasEnded && (p.suspendsTickets() || !before.suspendsTickets()) {
+		c.changeKind = c.withoutMail()
+	}
+	m.record(p.Order, c)
+	m.shareDispute(p.Order, c.changeKind)
+	if hasEnded && p.suspendsTickets() { // so that the history and the last webhook say that they stay suspended
+		still := changeDisputed[holdfast.DisputeOpened].withoutMail()
+		m.record(p.Order, still.of(0, 0))
+		m.shareDispute(p.Order, still)
+	}
+}
+
 func (m *Machine) fillDisputeResult(c *command.Dispute, o holdfast.Outcome) {
 	if slot := m.findPaymentByRef([]byte(c.Payment)); slot != 0 && o == holdfast.OK {
 		m.addHoldToResult(c.Event, m.state.payments.At(slot).Hold)
 	}
-}
-
-// recordChargeback records the amount that a bank reversed.
-func (m *Machine) recordChargeback(payment uint32, amount int64) {
-	m.editPayment(payment).ChargedBack += amount
-	m.deductFromPayment(payment, holdfast.LedgerChargeback, amount)
 }

@@ -23,7 +23,7 @@ func TestCurrentSnapshotFormatStaysReadable(t *testing.T) {
 	words := filepath.Join("testdata", "stored.words")
 	kept, err := os.ReadFile(file)
 	if *rewriteMoney {
-		kept = snapshot(t, runRandomQueuePayments(t, 5, 260).m)
+		kept = snapshot(t, runRandomQueuePayments(t, 2, 260).m)
 		if err := os.WriteFile(file, kept, 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -105,6 +105,9 @@ func runRandomQueuePayments(t testing.TB, seed uint64, entries int) *shard {
 	}
 	for s.m.state.persons.Len() == 0 || s.m.state.waitlist.Len() == 0 || s.m.state.effects.Len() == 0 || len(s.m.event(theEvent).queue.admission.calledGroups) == 0 ||
 		s.m.state.promos.Len() == 0 {
+		if s.index > 5000 {
+			t.Fatalf("with the seed %d, the state never has every kind of record: choose another", seed)
+		}
 		cmds := []command.Command{r.command(s)}
 		r.after(s, cmds, s.entry(3, cmds...))
 	}

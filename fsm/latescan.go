@@ -53,7 +53,7 @@ func (s *state) ticketAsOf(o *orderRecord, index int, atMs int64) (version uint3
 			unpaid = is(changeCaptureFailed)
 		case is(changeDisputed[holdfast.DisputeOpened]), is(changeDisputed[holdfast.DisputeLost]):
 			disputed = true
-		case is(changeDisputed[holdfast.DisputeWon]):
+		case is(changeDisputed[holdfast.DisputeWon]), is(changeChargebackReversed):
 			disputed = false
 		case is(changeInvoiceCancelled):
 			ended = true

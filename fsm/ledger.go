@@ -28,8 +28,8 @@ type entryRecord struct {
 }
 
 // entriesMax limits an order's entry records. Beyond holdfast.LedgerEntriesMax, an order can still get one refund for
-// each ticket, a sale and a failed capture for each payment attempt, and one chargeback.
-const entriesMax = holdfast.LedgerEntriesMax + holdfast.UnitsPerHoldMax + 2*holdfast.AttemptsMax + 1
+// each ticket, a sale and a failed capture for each payment attempt, and a chargeback and its reversal for each dispute.
+const entriesMax = holdfast.LedgerEntriesMax + holdfast.UnitsPerHoldMax + 2*holdfast.AttemptsMax + 2*holdfast.DisputesMax
 
 // taxedSum is a sum of money and the tax that it contains.
 type taxedSum struct{ Minor, TaxMinor int64 }

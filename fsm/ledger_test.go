@@ -314,9 +314,10 @@ func TestDisputesAndFailuresAreInTheLedger(t *testing.T) {
 	s.must(holdfast.OK, &command.RetryEffect{Effect: refund})
 	s.finishEffects()
 	s.must(holdfast.OK, &command.ReportRefunds{Payment: "pi", RecordedMinor: 3600, Refunded: eur(3000)})
-	for _, state := range []holdfast.DisputeState{holdfast.DisputeOpened, holdfast.DisputeWon, holdfast.DisputeLost} {
+	for _, state := range []holdfast.DisputeState{holdfast.DisputeOpened, holdfast.DisputeWon} {
 		s.must(holdfast.OK, &command.Dispute{Payment: "pi", State: state, Amount: eur(8400)})
 	}
+	s.must(holdfast.OK, &command.Dispute{Payment: "pi", Dispute: 2, State: holdfast.DisputeLost, Amount: eur(8400)})
 	s.mustHaveLedger(order, saleOfTwo, "refund 3600, #2 -4800/-800, kept_fees 1200/200", "refund_failed 3600",
 		"refund_failed 600", "dispute_opened 8400", "dispute_won 8400",
 		"chargeback 8400, kept_fees -600/-100, credit -7800/-1300")

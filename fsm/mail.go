@@ -64,7 +64,7 @@ func (s *state) reasonToMailAgain(e *event, o *orderRecord) holdfast.Notificatio
 	switch {
 	case e.spec.Status == eventspec.StatusCancelled:
 		return holdfast.NotificationEventCancelled
-	case o.Payment != 0 && s.payments.At(o.Payment).Dispute == holdfast.DisputeLost:
+	case o.Payment != 0 && s.payments.At(o.Payment).hasDispute(holdfast.DisputeLost):
 		return holdfast.NotificationDisputeLost
 	case s.isDisputed(o):
 		return holdfast.NotificationDisputed

@@ -122,7 +122,7 @@ func factsOf(m *Machine, event holdfast.EventID) string {
 // must return the same data before and after.
 func TestMovesChangeNothingThatReadersSee(t *testing.T) {
 	moved := 0
-	for seed := range uint64(24) {
+	for seed := range uint64(48) {
 		from, r := newRandomQueuePayments(t, seed)
 		from.idsNameShard = true
 		from.addNeighbour()

@@ -225,7 +225,9 @@ func (m *Machine) shareDispute(payer uint32, kind changeKind) {
 		order := m.state.holds.At(slot).Order
 		m.editDetails(order).PayerDisputed = m.state.isDisputed(m.state.orders.At(payer))
 		m.record(order, kind.withoutMail().of(0, 0)) // the payer's buyer has the mail
-		m.mailHolders(order, kind.topic, ^ticketSet(0))
+		if kind.options&mailsFriends != 0 {
+			m.mailHolders(order, kind.topic, ^ticketSet(0))
+		}
 	}
 }
 

@@ -162,7 +162,7 @@ func (m *Machine) mustStayInMemory(e *event) bool {
 		}
 	}
 	for _, p := range m.state.paymentsOf(e) {
-		if p.Dispute == holdfast.DisputeOpened {
+		if p.hasUndecidedDispute() {
 			return true
 		}
 	}

@@ -113,7 +113,7 @@ func (m *Machine) scheduleEffect(slot uint32) {
 	case effect.NotBefore > m.state.clock:
 		m.delayedEffects.Add(slot, effect.NotBefore)
 	default:
-		m.dueEffects.Add(slot, effectPriority(effect))
+		m.dueEffects.Add(slot, m.state.effectPriority(effect))
 		m.state.events[effect.Event].dueEffectCount++
 	}
 }
@@ -133,7 +133,7 @@ func (m *Machine) unscheduleEffect(slot uint32) {
 	case m.delayedEffects.Has(slot):
 		m.delayedEffects.Remove(slot)
 	default:
-		m.dueEffects.Remove(slot, effectPriority(effect))
+		m.dueEffects.Remove(slot, m.state.effectPriority(effect))
 		m.state.events[effect.Event].dueEffectCount--
 	}
 }
@@ -147,16 +147,20 @@ func (m *Machine) activateDelayedEffects() {
 		})
 	for _, slot := range m.activatedEffects {
 		m.delayedEffects.Remove(slot)
-		m.dueEffects.Add(slot, effectPriority(m.state.effects.At(slot)))
+		m.dueEffects.Add(slot, m.state.effectPriority(m.state.effects.At(slot)))
 		m.state.events[m.state.effects.At(slot).Event].dueEffectCount++
 	}
 }
 
 // effectPriority returns the priority of an effect. Status checks of a payment come first, because a buyer is
 // waiting. They are followed by other urgent effects, captures (earliest deadline first), voids, refunds, receipts and
-// notifications. Among equals, the older effect comes first.
-func effectPriority(effect *effectRecord) container.Priority {
-	priority := container.Priority{ID: uint64(effect.ID)}
+// notifications. Among equals, the older effect comes first. Each payment account has its own group, so that the
+// backlog of one does not delay the others.
+func (s *state) effectPriority(effect *effectRecord) container.Priority {
+	priority := container.Priority{ID: uint64(effect.ID), Group: messagesGroup}
+	if effect.Payment != 0 {
+		priority.Group = accountGroup(s.events[effect.Event].paymentRules.Account)
+	}
 	switch {
 	case effect.Kind == holdfast.EffectCheckStatus:
 		priority.Class = 0
@@ -170,6 +174,11 @@ func effectPriority(effect *effectRecord) container.Priority {
 	}
 	return priority
 }
+
+const messagesGroup = 0
+
+// accountGroup returns the group of a payment account's effects. Two accounts may share one, which only costs time.
+func accountGroup(account string) uint32 { return uint32(container.Hash(0, []byte(account))) | 1 }
 
 // retryLater schedules a retry of a failed effect. After effectTriesMax tries it gives up, and marks the effect as
 // dead-lettered for an operator to handle.

@@ -173,7 +173,13 @@ func (s *state) ledgerBalanced(slot uint32, p *paymentRecord) bool {
 			return false
 		}
 	}
-	return p.capturedOrCapturing()+p.ChargebackLoss == netSales+kept+p.Owed+p.Refunded+p.ChargedBack
+	lost := int64(0)
+	for _, d := range p.disputes() {
+		if d.State == holdfast.DisputeLost {
+			lost += d.AmountMinor
+		}
+	}
+	return lost == p.ChargedBack && p.capturedOrCapturing()+p.ChargebackLoss == netSales+kept+p.Owed+p.Refunded+p.ChargedBack
 }
 
 // requireBalance panics if the payment's ledger does not add up. Call it after each change to the amounts.

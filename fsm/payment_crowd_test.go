@@ -246,7 +246,7 @@ func TestRandomPaymentsInAQueueKeepTheLedger(t *testing.T) {
 	for seed := range seeds {
 		s, r := newRandomQueuePayments(t, seed)
 		r.was = was
-		theBank := &bank{owed: map[holdfast.EffectID]holdfast.Effect{}, counted: map[string]bool{}}
+		theBank := &bank{lost: map[string]int64{}, owed: map[holdfast.EffectID]holdfast.Effect{}, counted: map[string]bool{}}
 		twin := &shard{TB: t, m: restored(t, snapshot(t, s.m)), index: s.index}
 		for i := range 1500 {
 			var cmds []command.Command

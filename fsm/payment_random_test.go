@@ -116,9 +116,11 @@ func (r *randomPayments) command(s *shard) command.Command {
 		}
 	case 16:
 		return &command.Dispute{
-			State:   holdfast.DisputeState(1 + r.IntN(3)),
-			Amount:  eur(1 + r.upTo(amount.AmountMinor)),
-			Payment: ref,
+			State:      holdfast.DisputeState(1 + r.IntN(5)),
+			Dispute:    holdfast.DisputeID(r.IntN(2)),
+			Refundable: r.IntN(3) == 0,
+			Amount:     eur(1 + r.upTo(amount.AmountMinor)),
+			Payment:    ref,
 		}
 	case 17:
 		return &command.PutPerson{Hold: hold, Ciphertext: make([]byte, 1+r.IntN(400))}
@@ -203,6 +205,7 @@ func (r *randomPayments) ack(s *shard) command.Command {
 // A bank is the test's own tally of captures, refunds and lost disputes, computed from the commands and their outcomes.
 // It shares no code with the state machine's ledger, so that the two can be checked against each other.
 type bank struct {
+	lost                           map[string]int64                      // by payment and dispute
 	owed                           map[holdfast.EffectID]holdfast.Effect // the effects seen in the machine's outbox, by ID
 	counted                        map[string]bool                       // the keys that bank.once has seen
 	captured, refunded, chargeback int64
@@ -244,8 +247,14 @@ func (b *bank) see(m *Machine, c command.Command) {
 			b.captured += c.Amount.AmountMinor
 		}
 	case *command.Dispute:
-		if c.State == holdfast.DisputeLost && b.once("lost "+c.Payment) {
+		// A win is final, and gives back what a loss has taken.
+		switch dispute := fmt.Sprint(c.Payment, " ", c.Dispute); {
+		case c.State == holdfast.DisputeLost && b.once("lost "+dispute):
 			b.chargeback += c.Amount.AmountMinor
+			b.lost[dispute] = c.Amount.AmountMinor
+		case c.State == holdfast.DisputeWon && b.once("won "+dispute):
+			b.once("lost " + dispute)
+			b.chargeback -= b.lost[dispute]
 		}
 	}
 }
@@ -306,7 +315,7 @@ func TestRandomPaymentsKeepTheLedger(t *testing.T) {
 	states := map[string]int{}
 	for seed := range seeds {
 		s := runRandomPayments(t, seed, 0)
-		theBank := &bank{owed: map[holdfast.EffectID]holdfast.Effect{}, counted: map[string]bool{}}
+		theBank := &bank{lost: map[string]int64{}, owed: map[holdfast.EffectID]holdfast.Effect{}, counted: map[string]bool{}}
 		twin := &shard{TB: t, m: restored(t, snapshot(t, s.m)), index: s.index}
 		r := &randomPayments{Rand: rand.New(rand.NewPCG(seed, 4))}
 		seen := seenOrders{}

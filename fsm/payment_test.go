@@ -336,7 +336,7 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 		},
 		refusal{
 			holdfast.AmountMismatch,
-			dispute(holdfast.DisputeOpened, "pi_b", 5001),
+			dispute(holdfast.DisputeOpened, "pi_b", 50_001),
 		},
 		refusal{holdfast.PaymentUnknown, dispute(holdfast.DisputeOpened, "pi_x", 5001)},
 		refusal{
@@ -390,7 +390,7 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 		},
 		refusal{holdfast.OK, refunded("pi_b", "eur", 0, 0)},
 	)
-	s.must(holdfast.OK, dispute(holdfast.DisputeOpened, "pi_b", 5000))
+	s.must(holdfast.OK, &command.Dispute{Dispute: 2, State: holdfast.DisputeOpened, Payment: "pi_b", Amount: eur(5000)})
 	ladder("mark a refund during a dispute", s,
 		refusal{holdfast.OrderDisputed, &command.MarkRefunded{Effect: pending, Reference: "r"}})
 	ladder(

@@ -251,14 +251,19 @@ func (x *explorer) buyers(from systemState, try func(free bool, name string, ste
 			}) == holdfast.OK
 	})
 	for state := holdfast.DisputeOpened; state <= holdfast.DisputeLost; state++ {
-		try(state == holdfast.DisputeOpened, "dispute "+state.String(), func() bool {
-			if !x.dispute ||
-				from.dispute != state-1 && !(from.dispute == holdfast.DisputeOpened && state == holdfast.DisputeLost) ||
+		isLateWin := from.dispute == holdfast.DisputeLost
+		try(state == holdfast.DisputeOpened || isLateWin, "dispute "+state.String(), func() bool {
+			isFirst := from.dispute == 0
+			if !x.dispute || !state.Follows(from.dispute) || isFirst != (state == holdfast.DisputeOpened) ||
 				from.intents[1].status != captured {
 				return false
 			}
+			if isLateWin { // it takes weeks, so no worker still repeats an effect that has ended
+				x.s.jobs = slices.DeleteFunc(x.s.jobs, func(j job) bool { return x.m.findEffect(j.id) == 0 })
+			}
 			x.s.dispute = state
 			left := seatPrice - from.intents[1].refunded
+			x.s.intents[1].lost = 0
 			if state == holdfast.DisputeLost {
 				x.s.intents[1].lost = left
 			}

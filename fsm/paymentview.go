@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
 // This file has the read-only queries about money: price quotes, payments, effects, and the ledger of an event.
@@ -62,26 +63,32 @@ func (m *Machine) quoteView(event holdfast.EventID, q query.QuoteRequest) (holdf
 	return view, holdfast.OK
 }
 
-// DueEffects calls visit for up to max effects that are ready to run, most urgent first. It stops if visit returns
-// false. Tasks that a worker is already executing are included, so the caller must skip them.
-func (m *Machine) DueEffects(max int, visit func(holdfast.Effect) bool) {
-	m.dueEffects.All(func(slot uint32) bool {
+// DuePayments calls visit for up to max captures, voids, refunds and status checks of a payment account that are ready to
+// run, most urgent first. It stops if visit returns false. Tasks that a worker is already executing are included, so the
+// caller must skip them. Its cost does not depend on how many effects of other accounts are waiting.
+func (m *Machine) DuePayments(account holdfast.PaymentAccount, max int, visit func(holdfast.Effect) bool) {
+	group := accountGroup(account.Name)
+	m.dueEffects.From(container.Priority{Group: group}, func(slot uint32) bool {
+		effect := m.state.effects.At(slot)
+		rules := &m.state.events[effect.Event].paymentRules
 		max--
-		return max >= 0 && visit(m.state.dueEffectView(slot))
+		if max < 0 || m.state.effectPriority(effect).Group != group {
+			return false
+		}
+		return rules.Account != account.Name || rules.Mode != account.Mode || visit(m.state.dueEffectView(slot))
 	})
 }
 
-// DueMessages is like DueEffects for one kind of message, EffectReceipt or EffectNotify. Its cost does not depend on
-// how many captures or other effects are waiting.
+// DueMessages is like DuePayments for one kind of message, EffectReceipt or EffectNotify, of all accounts.
 func (m *Machine) DueMessages(kind holdfast.EffectKind, max int, visit func(holdfast.Effect) bool) {
 	more := true
 	for _, urgent := range []bool{true, false} { // an offer to the waitlist is urgent, because it keeps seats
-		class := effectPriority(&effectRecord{Kind: kind, BlocksSeats: urgent}).Class
+		first := m.state.effectPriority(&effectRecord{Kind: kind, BlocksSeats: urgent})
 		left := max
-		m.dueEffects.From(class, func(slot uint32) bool {
+		m.dueEffects.From(first, func(slot uint32) bool {
 			effect := m.state.effects.At(slot)
 			left--
-			if !more || left < 0 || effectPriority(effect).Class != class {
+			if !more || left < 0 || effect.Payment != 0 || m.state.effectPriority(effect).Class != first.Class {
 				return false
 			}
 			more = effect.Kind != kind || visit(m.state.dueEffectView(slot))
@@ -252,7 +259,7 @@ func (s *state) paymentView(slot uint32) holdfast.Payment {
 		Amount:        e.money(p.Quote.TotalMinor),
 		StartedAt:     holdfast.WallTime(p.StartedMs),
 		Unmatched:     p.Unmatched,
-		Dispute:       p.Dispute,
+		Disputes:      p.disputeViews(),
 		Ledger:        s.ledgerOf(p),
 	}
 	if p.Order != 0 {
@@ -320,7 +327,7 @@ func (s *state) countProblems(e *event, problems *view.Problems) {
 	)
 	for slot, p := range s.paymentsOf(e) {
 		switch age := s.wallMs - p.StartedMs; {
-		case p.Dispute == holdfast.DisputeOpened:
+		case p.hasUndecidedDispute():
 			problems.Disputes.Add(s.paymentView(slot).Order)
 		case age > recentMs:
 		case p.Order != 0:
@@ -352,7 +359,7 @@ func (s *state) countProblems(e *event, problems *view.Problems) {
 func (s *state) failedRefundsOf(payment uint32) (views []holdfast.FailedRefund) {
 	p := s.payments.At(payment)
 	left := p.FailedRefunds
-	if left == 0 || p.Dispute == holdfast.DisputeOpened {
+	if left == 0 || p.refundsWait() {
 		return nil
 	}
 	add := func(x *effectRecord) {
@@ -493,7 +500,7 @@ func (s *state) addProgress(p *holdfast.RefundProgress, o *orderRecord, hasTicke
 	}
 	payment := s.payments.At(o.Payment)
 	switch {
-	case payment.Owed > 0 && payment.Dispute == holdfast.DisputeOpened:
+	case payment.Owed > 0 && payment.refundsWait():
 		p.Disputed++
 	case payment.FailedRefunds > 0:
 		p.RefundsFailed++

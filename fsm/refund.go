@@ -152,7 +152,7 @@ func (m *Machine) checkClaim(c *command.Refund, claim *RefundClaim, payer uint32
 	case o.State == holdfast.OrderCancelled, o.State == holdfast.OrderUnpaid && (manual || amount != 0),
 		(o.State == holdfast.OrderCapturing || details.InvoiceOpen) && manual:
 		return plan, holdfast.OrderNotPaid
-	case o.Payment != 0 && m.state.payments.At(o.Payment).Dispute == holdfast.DisputeOpened:
+	case o.Payment != 0 && m.state.payments.At(o.Payment).refundsWait():
 		return plan, holdfast.OrderDisputed
 	case !claim.inOrder:
 		return plan, holdfast.SeatNotInOrder
@@ -339,7 +339,7 @@ func (m *Machine) voidOutdatedAttempt(h *holdRecord) {
 // buyer, because a bank can take weeks for that.
 func (m *Machine) enqueueRefund(payment uint32) {
 	p := m.state.payments.At(payment)
-	if p.State != holdfast.PaymentCaptured || p.Dispute == holdfast.DisputeOpened {
+	if p.State != holdfast.PaymentCaptured || p.refundsWait() {
 		return
 	}
 	if p.Effect != 0 {
@@ -405,14 +405,15 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 
 // deductFromPayment records money that went back to the buyer without a request from holdfast, such as a chargeback. It
 // deducts the amount first from the order's value, then from fees retained on earlier refunds, and then from refunds
-// not yet sent to the provider. Any remainder is recorded as ChargebackLoss.
-func (m *Machine) deductFromPayment(payment uint32, kind holdfast.LedgerEntryKind, amount int64) {
+// not yet sent to the provider. Any remainder is recorded as ChargebackLoss. It returns what the order's value has lost.
+func (m *Machine) deductFromPayment(payment uint32, kind holdfast.LedgerEntryKind, amount int64) (fromValue int64) {
 	p := m.editPayment(payment)
 	rest := amount
 	if p.Order != 0 {
 		before := m.state.valueOf(m.state.orders.At(p.Order))
 		after := before
-		rest -= after.takeRemaining(rest)
+		fromValue = after.takeRemaining(rest)
+		rest -= fromValue
 		rest -= after.takeKept(rest)
 		m.setValue(p.Order, &after)
 		m.book(p.Order, m.state.newEntry(kind, amount, &before, &after))
@@ -427,6 +428,8 @@ func (m *Machine) deductFromPayment(payment uint32, kind holdfast.LedgerEntryKin
 	if p.Order != 0 && dropped == unsent {
 		m.editDetails(p.Order).RefundUnsent = 0
 	}
+	m.closeReturnedPayment(payment)
+	return fromValue
 }
 
 // reopenRefund handles a refund that was reported as completed and later failed.

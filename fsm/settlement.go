@@ -234,7 +234,7 @@ func (m *Machine) retryEffect(c *command.RetryEffect) holdfast.Outcome {
 	if slot == 0 || m.state.effects.At(slot).Event != e.index {
 		return holdfast.EffectNotFound
 	}
-	if p := m.state.effects.At(slot).Payment; p != 0 && m.state.payments.At(p).Dispute == holdfast.DisputeOpened {
+	if p := m.state.effects.At(slot).Payment; p != 0 && m.state.payments.At(p).refundsWait() {
 		return holdfast.OrderDisputed
 	}
 
@@ -261,7 +261,7 @@ func (m *Machine) markRefunded(c *command.MarkRefunded) holdfast.Outcome {
 		return holdfast.EffectNotFound
 	}
 	effect := *m.state.effects.At(slot)
-	if m.state.payments.At(effect.Payment).Dispute == holdfast.DisputeOpened {
+	if m.state.payments.At(effect.Payment).refundsWait() {
 		return holdfast.OrderDisputed
 	}
 	if effect.State != holdfast.EffectDeadLettered {

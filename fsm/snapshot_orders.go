@@ -234,7 +234,7 @@ func (x *entryRecord) read(f *frame.Reader) {
 	for c := range x.Rounding {
 		x.Rounding[c] = int16(f.U16())
 	}
-	if x.Kind < holdfast.LedgerSale || x.Kind > holdfast.LedgerInvoiceCancelled {
+	if x.Kind < holdfast.LedgerSale || x.Kind > holdfast.LedgerChargebackReversed {
 		f.Fail("a ledger entry of the unknown kind %d", x.Kind)
 	}
 }

@@ -228,7 +228,14 @@ func (p *paymentRecord) write(f *frame.Writer) {
 	f.U8(p.SeatCount)
 	f.U8(uint8(p.State))
 	f.U8(uint8(p.Capture))
-	f.U8(uint8(p.Dispute))
+	f.U8(uint8(len(p.disputes())))
+	for _, d := range p.disputes() {
+		f.U64(uint64(d.AmountMinor))
+		f.U64(uint64(d.ValueMinor))
+		f.U32(uint32(d.ID))
+		f.U8(uint8(d.State))
+		f.Bool(d.Refundable)
+	}
 	f.Bool(p.Unmatched)
 	f.Bool(p.CountsPromo)
 	f.U8(p.RefBytes)
@@ -253,7 +260,22 @@ func (p *paymentRecord) read(f *frame.Reader) {
 	p.SeatCount = f.U8()
 	p.State = holdfast.PaymentState(f.U8())
 	p.Capture = holdfast.CaptureMethod(f.U8())
-	p.Dispute = holdfast.DisputeState(f.U8())
+	disputes := int(f.U8())
+	if disputes > len(p.Disputes) {
+		f.Fail("a payment with %d disputes", disputes)
+		return
+	}
+	for i := range disputes {
+		d := &p.Disputes[i]
+		d.AmountMinor = int64(f.U64())
+		d.ValueMinor = int64(f.U64())
+		d.ID = holdfast.DisputeID(f.U32())
+		d.State = holdfast.DisputeState(f.U8())
+		d.Refundable = f.Bool()
+		if d.State < holdfast.DisputeOpened || d.State > holdfast.DisputeClosed {
+			f.Fail("a dispute in the unknown state %d", d.State)
+		}
+	}
 	p.Unmatched = f.Bool()
 	p.CountsPromo = f.Bool()
 	p.RefBytes = readRef(f, &p.Ref)

@@ -435,6 +435,8 @@ type paymentRecord struct {
 	ChargedBack    int64
 	ChargebackLoss int64 // the organizer's loss when chargebacks exceed what is left of the payment
 
+	Disputes [holdfast.DisputesMax]disputeRecord
+
 	// The next three amounts are derived, and are not stored in snapshots. A payment can have several refunds in the
 	// outbox: the current one (see Effect), and earlier ones that are pending at the bank or have failed.
 	EarlierRefunds   int64 // part of Owed: the sum of those earlier refunds
@@ -457,11 +459,9 @@ type paymentRecord struct {
 	SeatCount   uint8  // number of units
 	State       holdfast.PaymentState
 	Capture     holdfast.CaptureMethod
-	Dispute     holdfast.DisputeState // 0 if the payment was never disputed
-	Unmatched   bool                  // reported by the provider, but not begun by this shard
-	CountsPromo bool                  // the payment counts as one use of Promo
-	RefBytes    uint8                 // length of Ref
-	_           [7]uint8
+	Unmatched   bool                              // reported by the provider, but not begun by this shard
+	CountsPromo bool                              // the payment counts as one use of Promo
+	RefBytes    uint8                             // length of Ref
 	Ref         [holdfast.PaymentRefBytesMax]byte // the provider's id of the payment
 }
 

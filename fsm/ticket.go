@@ -179,8 +179,7 @@ func (s *state) isDisputed(o *orderRecord) bool {
 	if o.Payment == 0 {
 		return o.Details != 0 && s.orderDetails.At(o.Details).PayerDisputed
 	}
-	dispute := s.payments.At(o.Payment).Dispute
-	return dispute == holdfast.DisputeOpened || dispute == holdfast.DisputeLost
+	return s.payments.At(o.Payment).suspendsTickets()
 }
 
 // view returns the part of a ticket's view that a quote shows too. q has the totals of its order.

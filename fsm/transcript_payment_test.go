@@ -340,8 +340,14 @@ func (s *paymentTranscript) command(verb string, words []string) command.Command
 		}
 		return c
 	case "dispute":
-		state := map[string]holdfast.DisputeState{"opened": holdfast.DisputeOpened, "won": holdfast.DisputeWon, "lost": holdfast.DisputeLost}[at(1)]
-		return &command.Dispute{Payment: at(0), State: state, Amount: s.amount(at(2))}
+		c := &command.Dispute{Payment: at(0), Amount: s.amount(at(2)), Refundable: has(words, "refundable")}
+		for c.State.String() != at(1) {
+			c.State++
+		}
+		if has(words, "second") {
+			c.Dispute = 2
+		}
+		return c
 	case "incarnation":
 		return &command.SetRestoreEpoch{
 			RestoreEpoch: holdfast.RestoreEpoch(s.number(at(0))),

@@ -200,9 +200,9 @@ func TestWhatEndsAReturn(t *testing.T) {
 			s.must(holdfast.OK, &command.Dispute{Payment: "pi_1", Amount: eur(8000), State: holdfast.DisputeWon})
 		}, 3000},
 		"sale during a dispute that is lost": {func(s *shard, _ holdfast.OrderID) {
-			s.must(holdfast.OK, &command.Dispute{Payment: "pi_1", Amount: eur(8000), State: holdfast.DisputeOpened})
+			s.must(holdfast.OK, &command.Dispute{Payment: "pi_1", Dispute: 2, Amount: eur(8000), State: holdfast.DisputeOpened})
 			s.paidOrder("pi_2", 10)
-			s.must(holdfast.OK, &command.Dispute{Payment: "pi_1", Amount: eur(8000), State: holdfast.DisputeLost})
+			s.must(holdfast.OK, &command.Dispute{Payment: "pi_1", Dispute: 2, Amount: eur(8000), State: holdfast.DisputeLost})
 		}, 0},
 	} {
 		t.Run(name, func(t *testing.T) {

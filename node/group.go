@@ -96,6 +96,7 @@ type leaderState struct {
 	leaderEpoch    uint64
 	leases         outbox.Leases     // which worker executes which job, such as a capture or refund
 	budgets        outbox.Budgets    // the payment provider's rate limits; used only in the directory
+	activities     outbox.Activities // of the payment accounts; used only in the directory
 	latencyReports admission.Reports // request latencies measured by the frontends
 }
 

@@ -28,6 +28,7 @@ func (g *group) lockLeaderState() (*leaderState, error) {
 		state.leaderEpoch = epoch
 		state.leases.Clear()
 		state.budgets.Clear()
+		state.activities = outbox.Activities{}
 		state.latencyReports = admission.Reports{}
 	}
 	return state, nil
@@ -122,6 +123,15 @@ func (n *Node) GrantPermits(request outbox.PermitRequest) (grant outbox.PermitGr
 		grant = state.budgets.Grant(now, request)
 	})
 	return grant, err
+}
+
+// ShareActivity records what a worker has seen of a payment account, and returns what all have: see outbox.Activities.
+// This node must lead the directory.
+func (n *Node) ShareActivity(report query.ActivityReport) (shared query.Activity, err error) {
+	err = n.withLeaderState(holdfast.Directory, func(state *leaderState, now time.Duration) {
+		shared = state.activities.Share(now, report)
+	})
+	return shared, err
 }
 
 // Cluster returns the id of the node's cluster. It is empty until the node has joined one.

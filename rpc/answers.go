@@ -46,6 +46,9 @@ var nodeAnswers = query.Table(
 	query.Answer(query.ReportLatency, (*reading).reportLatency),
 	query.Answer(query.LeaseEffects, (*reading).leaseEffects),
 	query.Answer(query.GrantPermits, (*reading).grantPermits),
+	query.Answer(query.ShareActivity, func(r *reading, _ *query.Call, q query.ActivityReport) (query.Activity, error) {
+		return r.node.ShareActivity(q)
+	}),
 )
 
 // events returns a page of the events that the caller may see.
@@ -101,7 +104,7 @@ func (r *reading) paymentAccounts(c *query.Call, spec *eventspec.Spec) []holdfas
 	}
 	var own []string // stays empty if the directory cannot be read
 	_, _ = r.node.ReadDirectory(r.ctx, true, func(m *directory.Machine) {
-		own = m.Organization(c.User.Organization).PaymentAccounts
+		own = m.PaymentAccountsOf(c.User.Organization)
 	})
 	return slices.DeleteFunc(slices.Clone(accounts), func(a holdfast.PaymentAccount) bool {
 		return a.Name != spec.PaymentRules.Account && !slices.Contains(own, a.Name)

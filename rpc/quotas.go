@@ -184,10 +184,11 @@ func specOf(c command.Command) *eventspec.Spec {
 // holdings is what an organization has in memory, according to this node's replicas.
 type holdings struct {
 	holdfast.Organization
-	catalog *catalog.Catalog
-	events  []*heldEvent
-	deleted int             // number of deleted drafts that are not offloaded yet
-	users   map[string]bool // by mail address; invited people included
+	usableAccounts []string // the payment accounts that its events may name
+	catalog        *catalog.Catalog
+	events         []*heldEvent
+	deleted        int             // number of deleted drafts that are not offloaded yet
+	users          map[string]bool // by mail address; invited people included
 }
 
 type heldEvent struct {
@@ -204,6 +205,7 @@ func (s *Server) holdingsOf(ctx context.Context, name string) (*holdings, error)
 	var users []organization.Member
 	_, err := s.node.ReadDirectory(ctx, true, func(m *directory.Machine) {
 		h.Organization = m.Organization(name)
+		h.usableAccounts = m.PaymentAccountsOf(name)
 		users = m.Users()
 		for _, i := range m.Invitations(name) {
 			h.users[i.User.Mail] = true
@@ -366,13 +368,13 @@ func (h *holdings) used(counts func(*heldEvent) bool) holdfast.Quotas {
 func (h *holdings) checkAccount(spec *eventspec.Spec) error {
 	account := spec.PaymentRules.Account
 	e := h.byName(spec.Name)
-	if account == "" || slices.Contains(h.PaymentAccounts, account) ||
+	if account == "" || slices.Contains(h.usableAccounts, account) ||
 		e != nil && e.current.PaymentRules.Account == account {
 		return nil
 	}
 	return &holdfast.Error{Kind: holdfast.Denied, Field: "checkout.account", Message: fmt.Sprintf(
 		"%[1]q is not a payment account of %[2]s; nothing was changed: "+
-			"an operator can add it with: holdfast organization set %[2]s --payment-accounts %[1]s", account, h.Name)}
+			"enter its keys in the dashboard, or have an operator run: holdfast organization set %[2]s --payment-accounts %[1]s", account, h.Name)}
 }
 
 // meters has what this node remembers of each organization. Only operators create organizations, so it needs no limit.

@@ -285,11 +285,12 @@ func testPayments(t *testing.T, w *wire) {
 	})
 	claims(t, w, plain((*client.Client).ReportDispute), func(q client.DisputeRequest) command.Command {
 		return &command.Dispute{
-			Header:    head(q.CommandID, q.Event),
-			State:     q.State,
-			UnlessWon: q.UnlessWon,
-			Amount:    q.Amount,
-			Payment:   q.Payment,
+			Header:     head(q.CommandID, q.Event),
+			State:      q.State,
+			Dispute:    q.Dispute,
+			Refundable: q.Refundable,
+			Amount:     q.Amount,
+			Payment:    q.Payment,
 		}
 	}, nothing)
 	claims(t, w, plain((*client.Client).ReportRefunds), func(q client.RefundReport) command.Command {

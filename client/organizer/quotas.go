@@ -16,7 +16,7 @@ type OrganizationList struct {
 // Organization is what an organization may use.
 type Organization struct {
 	Name            string   `json:"name"`
-	PaymentAccounts []string `json:"payment_accounts"` // those that its events may name
+	PaymentAccounts []string `json:"payment_accounts"` // those that an operator has granted; see listPaymentAccounts
 	Quotas          []Quota  `json:"quotas"`
 }
 

@@ -151,9 +151,7 @@ func TestFrontendFinishesPaymentWorkAfterProviderOutage(t *testing.T) {
 		t.Error("the frontend does not serve without the payment provider")
 	}
 	mustContain(t, f.said.String(), "payment provider does not", "no mails are sent")
-	if owed() != 3 {
-		t.Error("payment work was done without the provider")
-	}
+	f.until("only the capture waits for the provider", func() bool { return owed() == 1 })
 	up.Store(true)
 	f.until("no payment work is pending", func() bool { return owed() == 0 })
 	for kind, count := range map[string]string{"capture": "1", "receipt": "1", "notify": "2"} { // sold, and captured

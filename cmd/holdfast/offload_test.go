@@ -60,7 +60,7 @@ func TestOrdersOfAnOffloadedEventStillWork(t *testing.T) {
 	act(sandbox.ActDispute)
 	await(t, "the dispute is recorded", patience, func() bool {
 		payments, err := s.client.Payments(t.Context(), client.Named("gig"))
-		return err == nil && payments.Payments[0].Dispute != 0
+		return err == nil && len(payments.Payments[0].Disputes) > 0
 	})
 	act(sandbox.ActWinDispute)
 

@@ -74,14 +74,20 @@ const (
 	LedgerChargeback       LedgerEntryKind = 8  // a dispute was lost, and the bank took the money back
 	LedgerInvoicePaid      LedgerEntryKind = 9  // the money of an open invoice has arrived
 	LedgerInvoiceCancelled LedgerEntryKind = 10 // an open invoice will not be paid; reverses all earlier entries
+	LedgerDisputeInquiry   LedgerEntryKind = 11
+	// LedgerChargebackReversed: a lost dispute was won after all, and the bank returned the money.
+	LedgerChargebackReversed LedgerEntryKind = 12
 )
 
 var ledgerEntryKindNames = []string{"", "sale", "refund", "provider_refund", "capture_failed", "refund_failed",
-	"dispute_opened", "dispute_won", "chargeback", "invoice_paid", "invoice_cancelled"}
+	"dispute_opened", "dispute_won", "chargeback", "invoice_paid", "invoice_cancelled", "dispute_inquiry", "chargeback_reversed"}
 
 func (k LedgerEntryKind) String() string {
 	return enumName(ledgerEntryKindNames, "ledger_entry_kind_", uint8(k))
 }
+
+// HasReceipt reports whether the document of such an entry is a receipt, and not a credit note.
+func (k LedgerEntryKind) HasReceipt() bool { return k == LedgerSale || k == LedgerChargebackReversed }
 
 // LedgerPartKind says what a part of a ledger entry is for.
 type LedgerPartKind uint8

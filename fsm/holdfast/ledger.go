@@ -31,7 +31,7 @@ type Payment struct {
 	CaptureMethod CaptureMethod
 	Amount        Money        // the quoted total or, for an unmatched payment, the reported amount
 	Ledger        Ledger       // in minor units of Amount.Currency
-	Dispute       DisputeState // 0 if the payment is not disputed
+	Disputes      []Dispute    `cbor:",omitempty"` // in the order in which the shard has learnt of them
 	StartedAt     time.Time    // when the attempt started
 	Order         OrderID      // zero if the payment has no order
 	Unmatched     bool         // the payment belongs to no known attempt

@@ -246,8 +246,8 @@ const (
 	OrderNotPaid Outcome = 101
 	// OrderDisputed: the buyer's bank disputes the payment; refunds are not possible until the dispute ends.
 	OrderDisputed Outcome = 102
-	// DisputeAlreadyWon: a report that a dispute is open may be older than the shard's record that it was won.
-	DisputeAlreadyWon Outcome = 113
+	// DisputesFull: the payment has DisputesMax other disputes.
+	DisputesFull Outcome = 113
 	// SeatNotInOrder: a seat does not belong to the order, or was refunded already.
 	SeatNotInOrder Outcome = 103
 	// EffectNotFound: the effect (a background task such as a capture or refund) was already completed or replaced.
@@ -320,7 +320,7 @@ func Outcomes() []Outcome {
 		ExtraUnavailable, WheelchairLimit, CompanionAlone, PriceTypeLimit,
 		AttemptStale, AmountMismatch, PaymentReused, PaymentRequired, PaymentsPaused,
 		AttemptOver, AttemptsExhausted, AmountTooSmall, PromoUnknown, PromoUsedUp, PaymentAccountMismatch, PaymentUnknown,
-		PaymentInUse, InvoiceRefused, OrderUnknown, InvoiceNotOpen, OrderNotPaid, OrderDisputed, DisputeAlreadyWon,
+		PaymentInUse, InvoiceRefused, OrderUnknown, InvoiceNotOpen, OrderNotPaid, OrderDisputed, DisputesFull,
 		SeatNotInOrder, EffectNotFound, RestoreEpochStale, OrderWithoutMail, RefundPending, RefundTooLarge, LedgerFull,
 		ReturnNotAllowed, ScanNotFound, ScanIDReused, ScansFull, TransferEnded, TicketChanged, TransferNotAllowed,
 		TicketNotValid, TicketUsed, TransferPending, TransferLimit, ReturnTooEarly, ReturnUnsellable, MoveNotAllowed, SeatTaken,
@@ -568,9 +568,9 @@ var outcomeTexts = map[Outcome]outcomeText{
 	InvoiceRefused: {"invoice_refused", "the event does not allow sale by invoice; nothing was sold"},
 	OrderUnknown:   {"order_unknown", "the order does not exist"},
 	OrderNotPaid:   {"order_not_paid", "the order has no captured payment to refund; nothing was refunded"},
-	DisputeAlreadyWon: {
-		"dispute_already_won",
-		"the payment's dispute was won; nothing was changed: ask the provider again whether a new one is open",
+	DisputesFull: {
+		"disputes_full",
+		"the payment has too many disputes; this one was not recorded: refund the order if the bank takes the money",
 	},
 	OrderDisputed: {
 		"order_disputed",

@@ -107,7 +107,7 @@ const pinnedOutcomes = `
 218 invoice_not_open
 101 order_not_paid
 102 order_disputed
-113 dispute_already_won
+113 disputes_full
 103 seat_not_in_order
 104 effect_unknown
 105 restore_epoch_stale

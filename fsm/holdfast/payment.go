@@ -164,20 +164,6 @@ func (c CaptureMethod) String() string {
 	return enumName(captureMethodNames, "capture_method_", uint8(c))
 }
 
-// DisputeState is the state of a chargeback that the buyer's bank opened.
-type DisputeState uint8
-
-// The states of a dispute.
-const (
-	DisputeOpened DisputeState = 1
-	DisputeWon    DisputeState = 2 // decided for the organizer, who keeps the money
-	DisputeLost   DisputeState = 3 // decided for the buyer, who gets the money back
-)
-
-var disputeStateNames = []string{"", "opened", "won", "lost"}
-
-func (s DisputeState) String() string { return enumName(disputeStateNames, "dispute_state_", uint8(s)) }
-
 // RefundReason says who caused a refund. It decides whether fees are refunded.
 type RefundReason uint8
 
@@ -251,13 +237,14 @@ const (
 	NotificationDetailsChanged NotificationReason = 29 // the buyer's name, address or answers
 	NotificationErased         NotificationReason = 30 // the buyer's personal data
 	NotificationOfferWithdrawn NotificationReason = 31 // a ticket is no longer offered to a friend
+	NotificationInquiry        NotificationReason = 32 // the bank asks about the payment; the tickets stay valid
 )
 
 var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancelled", "disputed",
 	"moved", "event_cancelled", "postponed", "offered", "venue_changed", "event_changed", "address_changed",
 	"transfer_offered", "ticket_received", "passed_on", "recalled", "returned", "return_withdrawn", "date_changed",
 	"message", "invoiced", "dispute_won", "dispute_lost", "captured", "invoice_paid", "refund_granted", "refund_failed",
-	"refund_retried", "details_changed", "erased", "offer_withdrawn"}
+	"refund_retried", "details_changed", "erased", "offer_withdrawn", "dispute_inquiry"}
 
 func (t NotificationReason) String() string {
 	return enumName(notificationReasonNames, "notification_reason_", uint8(t))

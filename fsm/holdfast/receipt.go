@@ -34,7 +34,7 @@ type Receipt struct {
 }
 
 // IsCreditNote reports whether the document takes money back.
-func (r *Receipt) IsCreditNote() bool { return r.Kind != LedgerSale }
+func (r *Receipt) IsCreditNote() bool { return !r.Kind.HasReceipt() }
 
 // Taxes returns the sums of the lines by rate.
 func (r *Receipt) Taxes() (all Taxes) {

@@ -78,6 +78,7 @@ type Error struct {
 	Code        string        // the provider's error code, such as "card_declined"; for logs and operators only
 	DeclineCode string        // the issuer's reason for a decline
 	RequestID   string        // the provider's request id, for support cases
+	Permission  string        // for WrongAccount: the permission that the key lacks, if the provider names it
 	RetryAfter  time.Duration // for RateLimited: how long to wait
 	OfEndpoint  bool          // for RateLimited: only this endpoint's limit was exceeded, not the account's
 	Payment     *Payment      // for WrongState: the payment's current state

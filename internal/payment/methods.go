@@ -22,17 +22,17 @@ type methodRule struct {
 	capturesImmediately bool   // the money is taken when the buyer confirms; others are authorised first
 	takesDays           bool   // the bank takes days to confirm the payment
 	currencies          string // the supported currencies, separated by spaces; empty means all
+	// The method takes only amounts in this range, in hundredths of each of its currencies. A maximum of 0 means none.
+	minimumMinor, maximumMinor int64
 }
 
 // methodRules describes the known payment methods. Some methods can show their form only after the payment has been
 // created. They are left out, because our checkout shows the form first.
 var methodRules = map[string]methodRule{
-	methodCard: {},
-	"link":     {},
-	"affirm": {
-		currencies: "cad usd",
-	},
-	"alma":       {currencies: "eur"},
+	methodCard:   {},
+	"link":       {},
+	"affirm":     {currencies: "cad usd", minimumMinor: 35_00, maximumMinor: 30_000_00},
+	"alma":       {currencies: "eur", minimumMinor: 50_00, maximumMinor: 5_000_00},
 	"amazon_pay": {currencies: "usd"},
 	"cashapp":    {currencies: "usd"},
 	"klarna":     {currencies: "aud cad chf czk dkk eur gbp nok nzd pln ron sek usd"},
@@ -63,7 +63,7 @@ var methodRules = map[string]methodRule{
 		currencies:          "thb",
 	},
 	"swish": {capturesImmediately: true, currencies: "sek"},
-	"twint": {capturesImmediately: true, currencies: "chf"},
+	"twint": {capturesImmediately: true, currencies: "chf", maximumMinor: 5_000_00},
 
 	"au_becs_debit":   directDebit("aud"),
 	"bacs_debit":      directDebit("gbp"),
@@ -125,28 +125,30 @@ func offerableMethods() []string {
 	})
 }
 
-// forCurrency returns the methods in m that support currency c.
-func (m Methods) forCurrency(c holdfast.Currency) Methods {
+// forAmount returns the methods in m that support the amount and its currency.
+func (m Methods) forAmount(amount holdfast.Money) Methods {
 	return slices.DeleteFunc(slices.Clone(m), func(name string) bool {
-		currencies := methodRules[name].currencies
-		return currencies != "" && !strings.Contains(currencies, string(c))
+		rule := methodRules[name]
+		otherCurrency := rule.currencies != "" && !strings.Contains(rule.currencies, string(amount.Currency))
+		tooLarge := rule.maximumMinor != 0 && amount.AmountMinor > rule.maximumMinor
+		return otherCurrency || tooLarge || amount.AmountMinor < rule.minimumMinor
 	})
 }
 
-// CaptureMethod chooses the capture method for a new payment in currency c. The choice is made before the buyer picks a
-// payment method, so it must work for all of them. It is CaptureManual (authorise now, charge later) if every method
-// offered in c supports that, and otherwise CaptureAutomatic.
-func (m Methods) CaptureMethod(c holdfast.Currency) holdfast.CaptureMethod {
-	if slices.ContainsFunc(m.forCurrency(c), func(name string) bool { return methodRules[name].capturesImmediately }) {
+// CaptureMethod chooses the capture method for a new payment. The choice is made before the buyer picks a payment
+// method, so it must work for all of them. It is CaptureManual (authorise now, charge later) if every method offered for
+// the amount supports that, and otherwise CaptureAutomatic.
+func (m Methods) CaptureMethod(amount holdfast.Money) holdfast.CaptureMethod {
+	if slices.ContainsFunc(m.forAmount(amount), func(name string) bool { return methodRules[name].capturesImmediately }) {
 		return holdfast.CaptureAutomatic
 	}
 	return holdfast.CaptureManual
 }
 
-// Usable returns the methods that support both the currency and the capture method. If none does, it falls back to
-// cards.
-func (m Methods) Usable(c holdfast.Currency, capture holdfast.CaptureMethod) []string {
-	types := slices.DeleteFunc(m.forCurrency(c), func(name string) bool {
+// Usable returns the methods that support both the amount and the capture method. Stripe refuses a whole payment if one
+// of its methods does not. If none is left, it falls back to cards.
+func (m Methods) Usable(amount holdfast.Money, capture holdfast.CaptureMethod) []string {
+	types := slices.DeleteFunc(m.forAmount(amount), func(name string) bool {
 		return capture != holdfast.CaptureAutomatic && methodRules[name].capturesImmediately
 	})
 	if len(types) == 0 {

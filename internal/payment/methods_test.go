@@ -8,33 +8,42 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
+func money(units int64, c holdfast.Currency) holdfast.Money {
+	return holdfast.Money{AmountMinor: 100 * units, Currency: c}
+}
+
 func TestMethodsOfOnePaymentShareACaptureMethod(t *testing.T) {
 	for _, c := range []struct {
-		list     string
-		currency holdfast.Currency
-		capture  holdfast.CaptureMethod
-		types    string
+		list    string
+		amount  holdfast.Money
+		capture holdfast.CaptureMethod
+		types   string
 	}{
-		{"", "eur", holdfast.CaptureManual, "card"},
-		{"card link klarna", "eur", holdfast.CaptureManual, "card link klarna"},
-		{"card ideal", "eur", holdfast.CaptureAutomatic, "card ideal"},
-		{"card ideal", "usd", holdfast.CaptureManual, "card"}, // iDEAL pays in euro only
-		{"card sepa_debit bacs_debit", "eur", holdfast.CaptureAutomatic, "card sepa_debit"},
-		{"ideal", "usd", holdfast.CaptureManual, "card"},
+		{"", money(100, "eur"), holdfast.CaptureManual, "card"},
+		{"card link klarna", money(100, "eur"), holdfast.CaptureManual, "card link klarna"},
+		{"card ideal", money(100, "eur"), holdfast.CaptureAutomatic, "card ideal"},
+		{"card ideal", money(100, "usd"), holdfast.CaptureManual, "card"}, // iDEAL pays in euro only
+		{"card sepa_debit bacs_debit", money(100, "eur"), holdfast.CaptureAutomatic, "card sepa_debit"},
+		{"ideal", money(100, "usd"), holdfast.CaptureManual, "card"},
+		{"card affirm", money(34, "usd"), holdfast.CaptureManual, "card"},
+		{"card affirm", money(35, "usd"), holdfast.CaptureManual, "card affirm"},
+		{"card alma", money(49, "eur"), holdfast.CaptureManual, "card"},
+		{"card twint", money(5000, "chf"), holdfast.CaptureAutomatic, "card twint"},
+		{"card twint", money(5001, "chf"), holdfast.CaptureManual, "card"},
 	} {
 		m, err := ParseMethods(strings.Fields(c.list))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := m.CaptureMethod(c.currency); got != c.capture {
-			t.Errorf("%q in %s is captured %s", c.list, c.currency, got)
+		if got := m.CaptureMethod(c.amount); got != c.capture {
+			t.Errorf("%q for %s is captured %s", c.list, c.amount, got)
 		}
-		if got := m.Usable(c.currency, c.capture); !slices.Equal(got, strings.Fields(c.types)) {
-			t.Errorf("%q in %s offers %v", c.list, c.currency, got)
+		if got := m.Usable(c.amount, c.capture); !slices.Equal(got, strings.Fields(c.types)) {
+			t.Errorf("%q for %s offers %v", c.list, c.amount, got)
 		}
 	}
 	// A payment that is authorised first and captured later must not offer iDEAL, which takes the money at once.
-	if got := (Methods{"card", "ideal"}).Usable("eur", holdfast.CaptureManual); !slices.Equal(got, []string{"card"}) {
+	if got := (Methods{"card", "ideal"}).Usable(money(100, "eur"), holdfast.CaptureManual); !slices.Equal(got, []string{"card"}) {
 		t.Errorf("an authorised payment offers %v", got)
 	}
 }

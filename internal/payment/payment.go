@@ -16,9 +16,8 @@
 // kind ResultUnknown means that the operation may have been executed: repeat it.
 //
 // In one rare case, Create makes a harmless duplicate. A request that ends in a server error may still have created the
-// payment, and the provider replays that error for the same idempotency key. So Create looks for the payment in the
-// provider's list, and retries with a new idempotency key if it is not there. If the list was out of date, two payments
-// now have the same Key. The first can never be paid, because no buyer has received its client secret.
+// payment, and the provider replays that error for the same idempotency key. So Create goes on with a new idempotency
+// key, and two payments may then have the same Key. The first can never be paid, because no buyer has received its client secret.
 //
 // # Webhooks
 //
@@ -44,12 +43,12 @@ type Provider interface {
 	// Create creates the payment for request.Key, or returns it if it already exists. The result has the client secret,
 	// which the buyer's browser needs to pay.
 	Create(ctx context.Context, request CreateRequest) (Payment, error)
-	// Fetch reads the payment's current state, with its dispute if there is one.
+	// Fetch reads the payment's current state, with its disputes.
 	Fetch(ctx context.Context, ref Ref) (Payment, error)
-	// Find returns the payments with the given key that were created in the period. They are sorted by progress: for
-	// example, a captured payment comes before an unpaid one. Find reads every payment in the period, so use it only if
-	// the Ref was lost. Within IdempotencyKeyValidFor of the first Create, it is cheaper to repeat Create.
-	Find(ctx context.Context, key Key, period TimeRange) ([]Payment, error)
+	// Find returns the payments with the given key. They are sorted by progress: for example, a captured payment comes
+	// before an unpaid one. In a busy account it can miss those of the last minutes, so within IdempotencyKeyValidFor of
+	// the first Create, repeat Create instead.
+	Find(ctx context.Context, key Key) ([]Payment, error)
 	// Capture charges the full amount of an authorised payment. It also succeeds if the payment is already captured. If
 	// a capture is no longer possible, it returns an error of kind WrongState, with the current state in Error.Payment.
 	Capture(ctx context.Context, op Operation) (Payment, error)
@@ -63,13 +62,15 @@ type Provider interface {
 	Refund(ctx context.Context, op Operation) (Refund, error)
 	// Refunds returns every refund of a payment, including those made in the provider's dashboard.
 	Refunds(ctx context.Context, ref Ref) ([]Refund, error)
-	// List returns one page of the account's payments that were created in the period, newest first. Each result says
-	// whether the payment is disputed, but does not give the dispute's state.
+	// List returns one page of the account's payments that were created in the period, newest first. The results have
+	// Disputed, but no Disputes.
 	List(ctx context.Context, period TimeRange, after Cursor) (Page, error)
 
 	// ParseWebhook verifies a webhook request and says which payment it is about. body is the unchanged request body,
 	// signature the provider's signature header.
 	ParseWebhook(body []byte, signature string) (WebhookEvent, error)
+	// PaymentOf returns the payment that WebhookEvent.Related belongs to, or an error of kind NotFound.
+	PaymentOf(ctx context.Context, related Related) (Ref, error)
 }
 
 // IdempotencyKeyValidFor is how long holdfast relies on an idempotency key after its first use. Stripe keeps keys for
@@ -138,27 +139,23 @@ type Payment struct {
 	Mode          holdfast.PaymentMode // test or live
 	Status        Status
 	CaptureMethod holdfast.CaptureMethod
-	Amount        holdfast.Money // the requested amount
-	CapturedMinor int64          // the amount taken, in minor currency units such as cents
-	RefundedMinor int64          // the amount refunded, including pending refunds
-	CaptureBefore time.Time      // when the authorisation expires; zero if unknown
-	Created       time.Time      // by the provider's clock, in whole seconds
-	LastFailure   Failure        // why the last card or method for this payment was declined; zero if none was
-	Dispute       Dispute        // zero means none; List cannot tell its state, and always says open
-	Purchase      string         // the bytes of Operation.Purchase of the capture; empty if there are none
-	ClientSecret  Secret         // lets a browser pay this payment, and nothing else
+	Amount        holdfast.Money     // the requested amount
+	CapturedMinor int64              // the amount taken, in minor currency units such as cents
+	RefundedMinor int64              // the amount refunded, including pending refunds
+	CaptureBefore time.Time          // when the authorisation expires; zero if unknown
+	Created       time.Time          // by the provider's clock, in whole seconds
+	LastFailure   Failure            // why the last card or method for this payment was declined; zero if none was
+	Disputed      bool               // it has or had a dispute
+	Disputes      []holdfast.Dispute // oldest first; only Fetch reads them
+	Methods       []string           // what it can be paid with
+	Purchase      string             // the bytes of Operation.Purchase of the capture; empty if there are none
+	ClientSecret  Secret             // lets a browser pay this payment, and nothing else
 }
 
 // Failure says why the card issuer or bank refused a payment, as reported by the provider.
 type Failure struct {
 	Code        string // for example "card_declined"
 	DeclineCode string // the issuer's reason, for example "insufficient_funds"; often empty
-}
-
-// Dispute is a chargeback that the buyer's bank opened.
-type Dispute struct {
-	State       holdfast.DisputeState // 0 means no dispute
-	AmountMinor int64
 }
 
 // RefundStatus is the state of a refund.
@@ -211,7 +208,8 @@ type WebhookEvent struct {
 	ID      string // the provider's id of the event
 	Type    string // the provider's name for the type of event
 	Kind    WebhookEventKind
-	Payment Ref
+	Payment Ref // empty if the event names only Related
+	Related Related
 	// Key is our own id of the payment. It is zero in webhooks about refunds and disputes. Several clusters can share a
 	// provider account, so the caller must check that the key belongs to this cluster.
 	Key     Key
@@ -219,4 +217,20 @@ type WebhookEvent struct {
 	// StillPayable is set if the payment is not complete yet, for example after a declined card. Paid is set if the
 	// payment was authorised or captured. Both are only hints for deciding whether to call Fetch.
 	StillPayable, Paid bool
+	Topic              WebhookTopics // one of them, or none
 }
+
+// Related is a dispute, a refund or a charge that a webhook names without its payment. Only the provider reads it.
+type Related struct{ Type, ID string }
+
+// WebhookTopics is a set of the topics of which the provider must send webhooks.
+type WebhookTopics uint8
+
+// The topics. Frontends send each other these bits.
+const (
+	TopicPaid WebhookTopics = 1 << iota
+	TopicDeclined
+	TopicCancelled
+	TopicRefund
+	TopicDispute
+)

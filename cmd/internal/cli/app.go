@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/process/tracing"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/rpc/identity"
@@ -27,11 +28,13 @@ type App struct {
 	// the nodes, and ignore any session saved by "holdfast login".
 	ConnectDirectly bool
 	Timeout         time.Duration
-	IdentityDir     string             // folder with the TLS certificate and key, or empty for no TLS
-	Identity        *identity.Identity // opened by OpenIdentity
-	Client          *client.Client     // created by Connect
-	Served          *servedir.State    // set by UseServeDir if the command works on the shop of "holdfast serve"
-	Tracer          *tracing.Tracer    // set for frontends; nil means no tracing
+	// CompleteOperations, unless it is nil, adds what only one command needs to run operations in this process.
+	CompleteOperations func(*operation.Config) error
+	IdentityDir        string             // folder with the TLS certificate and key, or empty for no TLS
+	Identity           *identity.Identity // opened by OpenIdentity
+	Client             *client.Client     // created by Connect
+	Served             *servedir.State    // set by UseServeDir if the command works on the shop of "holdfast serve"
+	Tracer             *tracing.Tracer    // set for frontends; nil means no tracing
 }
 
 // Connect returns a client for the cluster, creating it on the first call. It fails with holdfast.Denied for a user who

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
@@ -21,6 +22,19 @@ import (
 func AddMasterKeysFlag(c *cobra.Command) *string {
 	return c.Flags().String("master-keys-file", os.Getenv(MasterKeysEnv),
 		"file with the master keys, for names and addresses; also from "+MasterKeysEnv+"; not needed after holdfast login")
+}
+
+// OpenVault returns a vault with the keys of AddMasterKeysFlag, or nil if cmd has none.
+func OpenVault(cmd *cobra.Command, c *client.Client) (*person.Vault, error) {
+	path, _ := cmd.Flags().GetString("master-keys-file") // empty if there is no such flag
+	if path == "" {
+		return nil, nil
+	}
+	masters, err := person.ReadMasterKeys(path)
+	if err != nil {
+		return nil, err
+	}
+	return person.NewVault(masters, person.StoreOf(c)), nil
 }
 
 // AddSecretFlags adds the flags with which an operator gives Organizer what ticket codes and links need.
@@ -55,12 +69,13 @@ func (a *App) Organizer(cmd *cobra.Command, organization string) (organizer.Call
 	}
 	cfg := operation.Config{DataClient: c, Members: a.Endpoints, PublicURL: strings.TrimSuffix(flag("public-url"), "/")}
 	cfg.Brands = brand.NewCache(c, brand.Theme{})
-	if path := flag("master-keys-file"); path != "" {
-		masters, err := person.ReadMasterKeys(path)
-		if err != nil {
+	if cfg.Vault, err = OpenVault(cmd, c); err != nil {
+		return nil, err
+	}
+	if a.CompleteOperations != nil {
+		if err := a.CompleteOperations(&cfg); err != nil {
 			return nil, err
 		}
-		cfg.Vault = person.NewVault(masters, person.StoreOf(c))
 	}
 	if f := cmd.Flags().Lookup("secret-file"); f != nil && f.Value.String()+os.Getenv(clustersecret.Env) != "" {
 		secrets, err := clustersecret.Read(f.Value.String(), slog.New(slog.DiscardHandler))

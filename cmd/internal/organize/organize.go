@@ -31,7 +31,7 @@ The cluster stores only hashes: a code is printed once, when it is created, and 
 	"order": `Sell tickets, and find, change and refund orders
 ORDER is an order's id, or its short code such as K7M3QXA.`,
 	"organization": "Show and change the quotas and payment accounts of organizations",
-	"payments":     "Show and repeat payment work, compare it with the provider",
+	"payments":     "Connect and try accounts, show and repeat payment work, compare it with the provider",
 	"profile":      "Show and change an organization's name, logo, colour, texts and links",
 	"queue":        "Manage the queue of an event",
 	"report":       "Print the reports of an event, or the ledger of all, as CSV, XLSX or JSON",
@@ -74,6 +74,8 @@ var byHand = map[string]func(*cli.App) *command{
 	"order sell":        orderSell,
 	"order takings":     orderTakings,
 	"order tickets":     orderTickets,
+	"payments connect":  paymentsConnect,
+	"payments selftest": paymentsSelftest,
 	"profile set":       profileSet,
 	"queue verify-draw": queueVerifyDraw,
 	"report guests":     eventReport("guests"),

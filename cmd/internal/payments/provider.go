@@ -13,9 +13,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/payment/accounts"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/process/reload"
@@ -24,14 +25,17 @@ import (
 // ProviderFlags select the payment provider. Secret keys come from files or the environment, because other users of the
 // machine could see a flag's value in the process list.
 type ProviderFlags struct {
-	Name        string
-	SandboxURL  string
-	keyFile     string
-	webhookFile string
-	allowSlow   bool
-	methodNames []string
-	Methods     payment.Methods // ParseMethods sets this from methodNames
-	limits      payment.RateLimits
+	Name       string
+	SandboxURL string
+	// SiteAccount is false if the site has no account of its own, and only organizations have.
+	SiteAccount    bool
+	PublishableKey string
+	keyFile        string
+	webhookFile    string
+	AllowSlow      bool
+	methodNames    []string
+	Methods        payment.Methods // ParseMethods sets this from methodNames
+	limits         payment.RateLimits
 }
 
 // Names of the payment providers, and of the environment variables that hold Stripe's secrets.
@@ -44,9 +48,18 @@ const (
 	SandboxURLDefault = "http://127.0.0.1:7480"
 )
 
-func (f *ProviderFlags) Add(c *cobra.Command) {
+// AddProvider adds the flags that say where the provider is.
+func (f *ProviderFlags) AddProvider(c *cobra.Command) {
 	c.Flags().StringVar(&f.Name, "payments", "", "payment provider: stripe or sandbox; required")
 	c.Flags().StringVar(&f.SandboxURL, "sandbox", SandboxURLDefault, "with --payments sandbox: address of the sandbox")
+}
+
+// Add adds those of AddProvider, and the flags of the site's own account.
+func (f *ProviderFlags) Add(c *cobra.Command) {
+	f.AddProvider(c)
+	c.Flags().BoolVar(&f.SiteAccount, "site-account", true,
+		"the site has an account of its own at the provider; with false, each organization needs its own")
+	c.Flags().StringVar(&f.PublishableKey, "publishable-key", "", "the provider's publishable key, which browsers use")
 	c.Flags().StringVar(&f.keyFile, "payments-key-file", "",
 		"file with the provider's secret key; default: environment variable "+StripeKeyEnv)
 	c.Flags().StringVar(&f.webhookFile, "payments-webhook-file", "",
@@ -63,7 +76,7 @@ func (f *ProviderFlags) Add(c *cobra.Command) {
 func (f *ProviderFlags) AddMethods(c *cobra.Command) {
 	c.Flags().StringSliceVar(&f.methodNames, "payment-methods", []string{"card"},
 		"payment methods that buyers are offered, by Stripe's names, such as card,link,ideal; docs/operating/providers.md lists them")
-	c.Flags().BoolVar(&f.allowSlow, "allow-slow-payments", false,
+	c.Flags().BoolVar(&f.AllowSlow, "allow-slow-payments", false,
 		"allow direct debits in --payment-methods; their seats are kept for days, until the bank answers")
 }
 
@@ -72,7 +85,7 @@ func (f *ProviderFlags) ParseMethods(cmd *cobra.Command) (err error) {
 	if f.Methods, err = payment.ParseMethods(f.methodNames); err != nil {
 		return console.Usage(cmd, "--payment-methods: %v", err)
 	}
-	if slow := f.Methods.FirstSlow(); slow != "" && !f.allowSlow {
+	if slow := f.Methods.FirstSlow(); slow != "" && !f.AllowSlow {
 		return console.Usage(
 			cmd,
 			"--payment-methods: %s confirms a payment only after days, and its seats are kept that long: "+
@@ -81,15 +94,6 @@ func (f *ProviderFlags) ParseMethods(cmd *cobra.Command) (err error) {
 		)
 	}
 	return nil
-}
-
-// Limits returns the rate limits for calls to the payment provider. They apply to all frontends together.
-func (f *ProviderFlags) Limits(p payment.Provider) payment.RateLimits {
-	limits := f.limits
-	if f.Name == ProviderStripe && p != nil && p.Mode() == holdfast.ModeTest {
-		limits.TotalPerSecond = cmp.Or(limits.TotalPerSecond, payment.TotalLimitTestMode)
-	}
-	return limits.WithDefaults()
 }
 
 // CheckNoSecretKey validates the flags of a frontend that forwards payments to other frontends. It returns an error if
@@ -137,18 +141,24 @@ func (f *ProviderFlags) openKeys(webhooks bool, log *slog.Logger) (*reload.Value
 	return reload.New(log, read, files...)
 }
 
-// Open creates a client for the selected provider. If webhooks is true, it also loads the secrets that verify webhooks.
-func (f *ProviderFlags) Open(cmd *cobra.Command, webhooks bool, log *slog.Logger) (payment.Provider, error) {
-	cfg := stripe.Config{Methods: f.Methods}
+// Open returns the accounts at the selected provider, without the store's client and vault. If webhooks is true, it also
+// loads the secrets that verify the webhooks of the site's own account. It sends no request.
+func (f *ProviderFlags) Open(cmd *cobra.Command, webhooks bool, log *slog.Logger) (*accounts.Store, error) {
+	store := &accounts.Store{}
 	switch f.Name {
 	case ProviderStripe:
 	case ProviderSandbox:
-		cfg.BaseURL = cmp.Or(f.SandboxURL, SandboxURLDefault)
+		store.Stripe.BaseURL = cmp.Or(f.SandboxURL, SandboxURLDefault)
 	case "":
 		return nil, console.Usage(cmd, "--payments is required: stripe or sandbox")
 	default:
 		return nil, console.Usage(cmd, "--payments is stripe or sandbox, not %q", f.Name)
 	}
+	if !f.SiteAccount {
+		return store, nil
+	}
+	cfg := store.Stripe
+	cfg.Methods = f.Methods
 	keys, err := f.openKeys(webhooks, log)
 	if err != nil {
 		return nil, console.Usage(cmd, "%v", err)
@@ -162,7 +172,27 @@ func (f *ProviderFlags) Open(cmd *cobra.Command, webhooks bool, log *slog.Logger
 	if err != nil {
 		return nil, console.Usage(cmd, "--payments %s: %v", f.Name, err)
 	}
-	return p, nil
+	if f.PublishableKey != "" {
+		if err := p.CheckPublishable(f.PublishableKey); err != nil {
+			return nil, console.Usage(cmd, "--publishable-key: %v", err)
+		}
+	}
+	store.Site = &accounts.Account{Provider: p, PublishableKey: f.PublishableKey, Methods: f.Methods,
+		Limits: store.LimitsOf(p, f.limits)}
+	return store, nil
+}
+
+// OpenFor is Open for a command of an operator, which has the flag of cli.AddMasterKeysFlag.
+func (f *ProviderFlags) OpenFor(cmd *cobra.Command, a *cli.App) (*accounts.Store, error) {
+	store, err := f.Open(cmd, false, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return nil, err
+	}
+	if store.Client, err = a.Connect(); err != nil {
+		return nil, err
+	}
+	store.Vault, err = cli.OpenVault(cmd, store.Client)
+	return store, err
 }
 
 // PublishableEnv names the environment variable that holds Stripe's publishable key, which is safe to show to browsers.
@@ -172,6 +202,7 @@ func (a *app) paymentsSandbox() *cobra.Command {
 	var listen, keyFile, webhookFile, journal string
 	var webhooks []string
 	var seed uint64
+	var organizations []string
 	var latency, spread time.Duration
 	var duplicates, lost, rateLimit uint32
 	c := &cobra.Command{
@@ -210,7 +241,7 @@ and pk_test_. docs/reference/sandbox.md lists the test cards and the faults that
 					cfg.Endpoints = append(cfg.Endpoints, sandbox.Endpoint{URL: url, Secret: secret})
 				}
 			}
-			return a.runSandbox(cmd, listen, cfg)
+			return a.runSandbox(cmd, listen, cfg, organizations)
 		},
 	}
 	c.Flags().StringVar(&listen, "listen", strings.TrimPrefix(SandboxURLDefault, "http://"),
@@ -220,6 +251,8 @@ and pk_test_. docs/reference/sandbox.md lists the test cards and the faults that
 	c.Flags().StringVar(&webhookFile, "payments-webhook-file", "",
 		"file with the secret of the webhooks; default: environment variable "+StripeWebhookEnv)
 	c.Flags().StringArrayVar(&webhooks, "webhook", nil, "send webhooks to this URL; can be repeated")
+	c.Flags().StringSliceVar(&organizations, "organizations", nil,
+		"also have an account acct_NAME for each of these; its keys are the main ones with _NAME at the end, and its webhooks go to URL/NAME")
 	c.Flags().StringVar(&journal, "journal", "", "file that keeps the payments across restarts")
 	c.Flags().Uint64Var(&seed, "seed", 1, "seed of ids, latencies and the order of webhooks")
 	c.Flags().Uint32Var(&rateLimit, "rate-limit", 0,
@@ -232,7 +265,7 @@ and pk_test_. docs/reference/sandbox.md lists the test cards and the faults that
 	return c
 }
 
-func (a *app) runSandbox(cmd *cobra.Command, listen string, cfg sandbox.Config) error {
+func (a *app) runSandbox(cmd *cobra.Command, listen string, cfg sandbox.Config, organizations []string) error {
 	host, _, err := net.SplitHostPort(listen)
 	if ip := net.ParseIP(host); err != nil || ip == nil || !ip.IsLoopback() {
 		return console.Usage(cmd, "--listen %s: must be a loopback address like 127.0.0.1:7480", listen)
@@ -245,7 +278,16 @@ func (a *app) runSandbox(cmd *cobra.Command, listen string, cfg sandbox.Config) 
 	if err != nil {
 		return console.Usage(cmd, "%v", err)
 	}
+	var others []*sandbox.Server
+	for _, name := range organizations {
+		other, err := sandbox.New(cfg.ForOrganization(name))
+		if err != nil {
+			return console.Usage(cmd, "--organizations: %v", err)
+		}
+		defer other.Close()
+		others = append(others, other)
+	}
 	fmt.Fprintf(a.Err, "holdfast: the payment sandbox (process %d) listens on http://%s; it moves no money\n",
 		os.Getpid(), l.Addr())
-	return s.Serve(cmd.Context(), l)
+	return s.Serve(cmd.Context(), l, others...)
 }

@@ -23,6 +23,7 @@ func TestProviderKeyIsReplacedWithoutARestart(t *testing.T) {
 	f := ProviderFlags{
 		Name:        ProviderSandbox,
 		SandboxURL:  bank.URL,
+		SiteAccount: true,
 		keyFile:     filepath.Join(t.TempDir(), "key"),
 		webhookFile: filepath.Join(t.TempDir(), "hooks"),
 	}
@@ -34,10 +35,11 @@ func TestProviderKeyIsReplacedWithoutARestart(t *testing.T) {
 	}
 	write(f.keyFile, "sk_test_old")
 	write(f.webhookFile, "whsec_old\nwhsec_new\n") // two webhook secrets, as during a rotation
-	p, err := f.Open(&cobra.Command{}, true, slog.New(slog.DiscardHandler))
+	store, err := f.Open(&cobra.Command{}, true, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
+	p := store.Site.Provider
 	for _, step := range []struct{ file, want string }{
 		{"sk_test_old", "Bearer sk_test_old"},
 		{"sk_test_newer", "Bearer sk_test_newer"},

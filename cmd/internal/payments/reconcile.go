@@ -2,9 +2,9 @@ package payments
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"strconv"
 	"time"
@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/payment/accounts"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 )
 
@@ -30,7 +31,19 @@ counted separately. Exit code 3: there are differences.`,
   holdfast payments reconcile harbour-arena-last-night --payments stripe --repair -o json`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			w, err := a.newWorker(cmd, &provider)
+			store, err := provider.OpenFor(cmd, a.App)
+			if err != nil {
+				return err
+			}
+			event, err := store.Client.Event(cmd.Context(), cli.ParseEventRef(args[0]))
+			if err != nil {
+				return err
+			}
+			account, err := store.Find(cmd.Context(), event.Spec.PaymentRules.Account)
+			if err != nil {
+				return err
+			}
+			w, err := newWorker(cmd.Context(), store, account)
 			if err != nil {
 				return err
 			}
@@ -45,6 +58,7 @@ counted separately. Exit code 3: there are differences.`,
 		},
 	}
 	provider.Add(c)
+	cli.AddMasterKeysFlag(c)
 	c.Flags().DurationVar(&span.LookBack, "since", 7*24*time.Hour,
 		"read the provider's payments of at least this time; older payments that the cluster knows are always checked")
 	c.Flags().BoolVar(&span.Repair, "repair", false,
@@ -55,20 +69,13 @@ counted separately. Exit code 3: there are differences.`,
 }
 
 // newWorker returns a worker that only compares records, and executes no effects. Close it after use.
-func (a *app) newWorker(cmd *cobra.Command, provider *ProviderFlags) (*settlement.Worker, error) {
-	p, err := provider.Open(cmd, false, slog.New(slog.DiscardHandler))
-	if err != nil {
-		return nil, err
-	}
-	c, err := a.Connect()
-	if err != nil {
-		return nil, err
-	}
+func newWorker(ctx context.Context, store *accounts.Store, account *accounts.Account) (*settlement.Worker, error) {
 	host, _ := os.Hostname()
-	return settlement.New(cmd.Context(), settlement.Config{
-		Client:     c,
-		Provider:   p,
-		RateLimits: provider.Limits(p),
+	return settlement.New(ctx, settlement.Config{
+		Client:     store.Client,
+		Provider:   account.Provider,
+		Account:    account.ID,
+		RateLimits: account.Limits,
 		Name:       "reconcile/" + host + "/" + strconv.Itoa(os.Getpid()),
 	})
 }
@@ -170,7 +177,7 @@ func (o reconcileOutput) Table(w io.Writer) {
 			fmt.Sprintf("%s, %s", cmp.Or(d.ProviderState, "unknown"), console.Minor(d.ProviderMinor, d.Currency)))
 		repair := d.Repair
 		if d.Repaired {
-			repair = "repaired: the payment was fetched again"
+			repair = "repaired: the cluster now has the provider's state"
 		}
 		console.Row(w, "  repair", repair)
 	}

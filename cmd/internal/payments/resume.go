@@ -14,9 +14,11 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/payment/accounts"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 )
 
@@ -49,7 +51,7 @@ Exit code 3: sales have resumed, but some payments need your attention.`,
 				err = console.Usage(
 					cmd,
 					`sales stay suspended: %s takes payments, and was not compared with its provider account; `+
-						`give --payments and that account's key; with several accounts, run this once for each, the last time with --force`,
+						`give --payments, the site's key, and for the organizations' accounts --master-keys-file`,
 					recovery.Skipped[0].Name,
 				)
 			}
@@ -72,6 +74,7 @@ Exit code 3: sales have resumed, but some payments need your attention.`,
 		}),
 	}
 	provider.Add(c)
+	cli.AddMasterKeysFlag(c)
 	c.Flags().DurationVar(&lookBack, "since", 7*24*time.Hour,
 		"read the provider's payments of at least this time; it must include the time that the restore has lost")
 	c.Flags().BoolVar(&force, "force", false,
@@ -79,7 +82,7 @@ Exit code 3: sales have resumed, but some payments need your attention.`,
 	return c
 }
 
-// recoverPayments calls settlement.Worker.RecoverPayments. Without a provider, it skips all events that take payments.
+// recoverPayments calls settlement.Worker.RecoverPayments for each account, also after one has failed. Without a provider, it skips all events that take payments.
 func (a *app) recoverPayments(
 	cmd *cobra.Command, c *client.Client, provider *ProviderFlags, lookBack time.Duration,
 ) (r settlement.Recovery, err error) {
@@ -87,20 +90,63 @@ func (a *app) recoverPayments(
 	if err != nil {
 		return r, err
 	}
-	if provider.Name == "" {
-		for _, e := range events {
-			if e.Suspended && !e.Offloaded && e.Spec.PaymentRules.Enabled() {
-				r.Skipped = append(r.Skipped, e.EventRef)
+	byAccount := map[string][]holdfast.EventRef{}
+	for _, e := range events {
+		if rules := e.Spec.PaymentRules; e.Suspended && !e.Offloaded && rules.Enabled() {
+			byAccount[rules.Account] = append(byAccount[rules.Account], e.EventRef)
+		}
+	}
+	var store *accounts.Store
+	if provider.Name != "" {
+		if store, err = provider.OpenFor(cmd, a.App); err != nil {
+			return r, err
+		}
+	}
+	var failures []error
+	for _, id := range slices.Sorted(maps.Keys(byAccount)) {
+		one, err := recoverAccount(cmd.Context(), store, id, events, lookBack)
+		if errors.Is(err, errNoKeys) {
+			r.Skipped = append(r.Skipped, byAccount[id]...)
+			continue
+		}
+		r.Payments = append(r.Payments, one.Payments...)
+		r.Reports = append(r.Reports, one.Reports...)
+		for _, skipped := range one.Skipped {
+			if slices.Contains(byAccount[id], skipped) { // its mode is another
+				r.Skipped = append(r.Skipped, skipped)
 			}
 		}
-		return r, nil
+		if err != nil {
+			failures = append(failures, fmt.Errorf("account %s: %w", id, err))
+		}
 	}
-	w, err := a.newWorker(cmd, provider)
+	return r, errors.Join(failures...)
+}
+
+var errNoKeys = errors.New("the keys of the account were not given")
+
+// recoverAccount recovers the payments of one account. store may be nil.
+func recoverAccount(
+	ctx context.Context, store *accounts.Store, id string, events []view.Event, lookBack time.Duration,
+) (none settlement.Recovery, _ error) {
+	if store == nil {
+		return none, errNoKeys
+	}
+	account, err := store.Find(ctx, id)
+	if errors.Is(err, holdfast.NotFound) {
+		return none, errNoKeys
+	} else if err != nil {
+		return none, err
+	}
+	w, err := newWorker(ctx, store, account)
 	if err != nil {
-		return r, err
+		return none, err
 	}
 	defer w.Close()
-	return w.RecoverPayments(cmd.Context(), events, lookBack)
+	if served, _ := w.Account(); served != id && served != "" {
+		return none, errNoKeys
+	}
+	return w.RecoverPayments(ctx, events, lookBack)
 }
 
 func readEvents(ctx context.Context, c *client.Client) (events []view.Event, err error) {

@@ -18,7 +18,6 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/settings"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
-	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 )
 
@@ -108,12 +107,8 @@ func (a *app) loadServeSettings(cmd *cobra.Command, f *serveFlags) (*settings.Se
 	return s, front.readSectionFiles()
 }
 
-// inTestMode reports whether no money moves. The frontend refuses a publishable key of another mode than the secret key.
-func (f *serveFlags) inTestMode() bool {
-	name := f.frontend.provider.Name
-	return name == payments.ProviderSandbox ||
-		name == payments.ProviderStripe && checkout.IsTestKey(f.frontend.publishableKey)
-}
+// inTestMode reports whether no money moves.
+func (f *serveFlags) inTestMode() bool { return f.frontend.providerIsInTestMode() }
 
 // paymentMode returns 0 for a shop without payments.
 func (f *serveFlags) paymentMode() holdfast.PaymentMode {
@@ -134,9 +129,9 @@ func (f *serveFlags) keepsMail() bool {
 // checkCombinations refuses settings with which the shop would start, but not do what its operator expects.
 func (f *serveFlags) checkCombinations(cmd *cobra.Command) error {
 	switch front := &f.frontend; {
-	case f.builtInSandbox && (front.publishableKey != "" || cmd.Flag("payments-key-file").Value.String() != ""):
+	case f.builtInSandbox && (front.provider.PublishableKey != "" || cmd.Flag("payments-key-file").Value.String() != ""):
 		return console.Usage(cmd, `the settings have keys of a payment provider, but not the line "payments: stripe"`)
-	case front.provider.Name == payments.ProviderStripe && front.publishableKey == "":
+	case front.provider.Name == payments.ProviderStripe && front.provider.SiteAccount && front.provider.PublishableKey == "":
 		return console.Usage(cmd,
 			"publishable_key is missing, so buyers could not pay; Stripe shows it beside the secret key")
 	case !f.inTestMode() && front.sections.SMTP == nil && front.mailMode == "":
@@ -241,7 +236,8 @@ func (f *serveFlags) state(cmd *cobra.Command) servedir.State {
 	s := servedir.State{Name: front.Name, Port: f.last.Port, PublicURL: front.PublicURL,
 		RaftAddress: f.node.RaftAddress, ClientAddress: f.node.listenClient, JoinAddress: f.join.listen,
 		Shards: cmd.Flag("shards").Value.String(), Flags: map[string]string{}}
-	for _, name := range []string{"secret-file", "master-keys-file", "payments", "payments-key-file", "sandbox"} {
+	for _, name := range []string{"secret-file", "master-keys-file", "payments", "payments-key-file", "sandbox",
+		"site-account", "publishable-key"} {
 		value := cmd.Flag(name).Value.String()
 		if value == "" || f.membership.NodeOnly {
 			continue

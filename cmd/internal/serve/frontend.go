@@ -19,7 +19,6 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/resources"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
-	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -32,8 +31,7 @@ import (
 // frontendFlags exposes frontend.Config as flags. Secrets come from files.
 type frontendFlags struct {
 	frontend.Config
-	provider       payments.ProviderFlags
-	openedProvider payment.Provider // set by openPayments
+	provider payments.ProviderFlags
 
 	endpoints      []string // addresses of the cluster's nodes
 	listen         string
@@ -42,7 +40,6 @@ type frontendFlags struct {
 	trustedProxies []string
 	tlsCert        string
 	tlsKey         string
-	publishableKey string
 	mailMode       string
 	settlementURLs []string
 	mailConfig     string
@@ -109,7 +106,6 @@ The file of --settings takes every flag, and also configures mail, sign-in, limi
 	flags.StringVar(&f.tlsKey, "tls-key", "", "its key")
 	f.provider.Add(c)
 	f.provider.AddMethods(c)
-	flags.StringVar(&f.publishableKey, "publishable-key", "", "the provider's publishable key, which browsers use")
 	flags.StringSliceVar(&f.settlementURLs, "settlement", nil,
 		"run without the provider's secret key and the ticket key, and delegate to these frontends, such as https://settle-1.internal:8443")
 	flags.StringVar(&f.mailMode, "mail", "",

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -21,7 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
-	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/payment/accounts"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
@@ -62,15 +61,36 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 	if err := f.provider.ParseMethods(cmd); err != nil {
 		return nil, err
 	}
-	p, err := f.openProvider(cmd, f.Logger)
+	store, err := f.provider.Open(cmd, true, f.Logger)
 	if err != nil {
 		return nil, err
 	}
-	if err := claimPaymentMode(cmd, c, p.Mode()); err != nil {
+	store.Client = c
+	store.Vault = f.Persons
+	mode := holdfast.ModeLive
+	if store.Site != nil {
+		mode = store.Site.Provider.Mode()
+	} else if f.providerIsInTestMode() {
+		mode = holdfast.ModeTest
+	}
+	if err := claimPaymentMode(cmd, c, mode); err != nil {
 		return nil, err
 	}
-	f.openedProvider = p
-	return f.startWorker(cmd, c, p, sender)
+	f.OwnAccounts = &checkout.OwnAccounts{Store: store, Info: f.browserSettings(),
+		Worker: settlement.Config{Client: c, Name: f.Name, ReconcileEvery: f.reconcileEvery, Stats: &settlement.Stats{}}}
+	f.OwnAccounts.Info.TestMode = mode == holdfast.ModeTest
+	return f.startWorker(cmd, c, f.OwnAccounts, sender)
+}
+
+// providerIsInTestMode reports whether no money moves, as far as the public keys tell. Each must have the mode of its
+// secret key.
+func (f *frontendFlags) providerIsInTestMode() bool {
+	key := f.provider.PublishableKey
+	if own := f.sections.PaymentAccounts; !f.provider.SiteAccount && len(own) > 0 {
+		key = own[0].PublishableKey
+	}
+	name := f.provider.Name
+	return name == payments.ProviderSandbox || name == payments.ProviderStripe && checkout.IsTestKey(key)
 }
 
 // claimPaymentMode refuses live keys for the data of a rehearsal, whose tickets cost nothing and would get in, and test
@@ -99,47 +119,39 @@ func claimPaymentMode(cmd *cobra.Command, c *client.Client, mode holdfast.Paymen
 		"and no refund be made: set payments to stripe with the live keys, or rehearse with another data folder")
 }
 
-// paymentAccount asks the provider for the shop's account. It returns "" if this frontend has no provider.
+// paymentAccount asks the provider for the shop's account. It returns "" if it has none.
 func (f *frontendFlags) paymentAccount(ctx context.Context) (string, error) {
-	if f.openedProvider == nil {
+	if f.OwnAccounts == nil || f.OwnAccounts.Store.Site == nil {
 		return "", nil
 	}
-	return f.openedProvider.Account(ctx)
+	return f.OwnAccounts.Store.Site.Provider.Account(ctx)
 }
 
-// openProvider reads the keys of the payment provider, and checks that they fit together. It sends no request.
-func (f *frontendFlags) openProvider(cmd *cobra.Command, log *slog.Logger) (payment.Provider, error) {
-	p, err := f.provider.Open(cmd, true, log)
-	if err != nil {
-		return nil, err
-	}
-	if keys, ok := p.(interface{ CheckPublishable(key string) error }); ok && f.publishableKey != "" {
-		if err := keys.CheckPublishable(f.publishableKey); err != nil {
-			return nil, console.Usage(cmd, "--publishable-key: %v", err)
+// startWorker starts the worker that sends mails and webhooks, and settles the payments of the site's own account. own is
+// nil if this frontend handles no payments. The frontend itself runs the workers of the organizations' accounts.
+func (f *frontendFlags) startWorker(
+	cmd *cobra.Command, c *client.Client, own *checkout.OwnAccounts, sender mail.Sender,
+) (stop func(), err error) {
+	cfg := settlement.Config{Client: c, Name: f.Name}
+	var inSettings []accounts.Settings
+	if own != nil {
+		cfg = own.Worker
+		if site := own.Store.Site; site != nil {
+			cfg.Provider = site.Provider
+			cfg.RateLimits = site.Limits
+		}
+		if inSettings, err = f.readAccounts(own.Store); err != nil {
+			return nil, err
 		}
 	}
-	return p, nil
-}
-
-// startWorker starts the worker that settles payments and sends mail. The provider p is nil if this frontend handles no
-// payments; the worker then only sends mail and webhooks.
-func (f *frontendFlags) startWorker(
-	cmd *cobra.Command, c *client.Client, p payment.Provider, sender mail.Sender,
-) (stop func(), err error) {
 	handlers, hooks, err := f.effectHandlers(cmd.Context(), c, sender)
 	if err != nil {
 		return nil, err
 	}
-	worker, err := settlement.New(cmd.Context(), settlement.Config{
-		Client:         c,
-		Provider:       p,
-		Name:           f.Name,
-		RateLimits:     f.provider.Limits(p),
-		Handlers:       handlers,
-		PrepareShard:   hooks.SubscribeShard,
-		Logger:         f.Logger,
-		ReconcileEvery: f.reconcileEvery,
-	})
+	cfg.Handlers = handlers
+	cfg.PrepareShard = hooks.SubscribeShard
+	cfg.Logger = f.Logger
+	worker, err := settlement.New(cmd.Context(), cfg)
 	if err != nil {
 		hooks.Close()
 		return nil, err
@@ -153,8 +165,11 @@ func (f *frontendFlags) startWorker(
 	})
 	sweeper := person.Sweeper{Client: c, Logger: f.Logger}
 	running.Go(func() { sweeper.Run(ctx) })
-	if p != nil {
-		f.Payments = checkout.NewDirectPayments(c, p, worker, f.browserSettings())
+	if cfg.Provider != nil {
+		f.Payments = checkout.NewDirectPayments(c, cfg.Provider, worker, f.browserSettings())
+	}
+	for i, in := range inSettings {
+		running.Go(func() { storeAccount(ctx, own.Store, f.sections.PaymentAccounts[i].Organization, in, f.Logger) })
 	}
 	watcher := eventcheck.Watcher{Client: c, Endpoints: f.endpoints, Sender: sender, Logger: f.Logger,
 		Brands: brand.NewCache(c, f.Theme), PublicURL: f.PublicURL}
@@ -176,8 +191,11 @@ func (f *frontendFlags) useSettlementFrontends(cmd *cobra.Command) error {
 	if err := f.provider.ParseMethods(cmd); err != nil {
 		return err
 	}
+	if len(f.sections.PaymentAccounts) > 0 {
+		return console.Usage(cmd, "--settlement: a frontend that delegates payments must not have the section payment_accounts")
+	}
 	public := f.browserSettings()
-	public.TestMode = checkout.IsTestKey(f.publishableKey)
+	public.TestMode = checkout.IsTestKey(f.provider.PublishableKey)
 	settlementClient, err := checkout.NewForwardedPayments(f.Secret.SettlementKeys, f.settlementURLs, public)
 	if err != nil {
 		return console.Usage(cmd, "--settlement: %v", err)
@@ -278,7 +296,7 @@ func (f *frontendFlags) effectHandlers(
 func (f *frontendFlags) browserSettings() checkout.ProviderInfo {
 	public := checkout.ProviderInfo{
 		Name:           f.provider.Name,
-		PublishableKey: f.publishableKey,
+		PublishableKey: f.provider.PublishableKey,
 		Methods:        f.provider.Methods,
 	}
 	if f.provider.Name == payments.ProviderSandbox {

@@ -40,7 +40,7 @@ func TestMetricReferenceIsCurrent(t *testing.T) {
 	must(t, err)
 	defer shop.Close()
 	all := shop.Metrics()
-	all.MustRegister(append((&settlement.Worker{}).Collectors(), nodeCollector{}, server.Metrics())...)
+	all.MustRegister(append((&settlement.Stats{}).Collectors(), nodeCollector{}, server.Metrics())...)
 	(&monitoring{}).register(all, nil)
 
 	described := make(chan *prometheus.Desc, 1000)

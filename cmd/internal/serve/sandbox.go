@@ -37,7 +37,7 @@ func (f *serveFlags) startSandbox(
 	if err != nil {
 		return err
 	}
-	front.publishableKey = publishable.Reveal()
+	front.provider.PublishableKey = publishable.Reveal()
 	front.provider.SandboxURL = "http://" + listener.Addr().String()
 	s.Default("payments-key-file", f.dir.Path(servedir.SandboxKey), "")
 	s.Default("payments-webhook-file", f.dir.Path(servedir.SandboxWebhook), "")

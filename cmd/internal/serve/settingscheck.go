@@ -16,6 +16,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/payment/accounts"
+	"github.com/holdfast-db/holdfast/internal/payment/selftest"
+	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/store/backup"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -24,7 +27,7 @@ func (a *app) settingsCheck() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "check [serve|frontend] [FLAGS]",
 		Short: "Try the settings against Stripe, the mail server and the place of backups",
-		Long: `Try the settings of "serve" or "frontend run" against the real services: ask Stripe for the account and its payments,
+		Long: `Try the settings of "serve" or "frontend run" against the real services: ask Stripe whether the account and its key work,
 sign in to the mail server, and list the backups. It moves no money, and the shop need not run. FLAGS are those of that
 command. The exit code is 2 if the file has mistakes, and 3 if a check fails.`,
 		Example: `  holdfast settings check --send-to me@example.org
@@ -105,19 +108,40 @@ func (s *server) checkPayments(ctx context.Context) (string, error) {
 	if err := f.provider.ParseMethods(s.cmd); err != nil {
 		return "", err
 	}
-	p, err := f.openProvider(s.cmd, slog.New(slog.DiscardHandler))
+	store, err := f.provider.Open(s.cmd, true, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return "", err
 	}
-	account, err := p.Account(ctx)
+	inSettings, err := f.readAccounts(store)
+	if err != nil {
+		return "", err
+	}
+	for i, in := range inSettings {
+		provider, _ := store.Check(in) // readAccounts has checked it
+		if _, err := checkAccount(ctx, provider); err != nil {
+			return "", fmt.Errorf("the account of %s: %w", f.sections.PaymentAccounts[i].Organization, err)
+		}
+	}
+	if store.Site == nil {
+		return fmt.Sprintf("%d accounts of organizations work; the site has none of its own", len(inSettings)), nil
+	}
+	account, err := checkAccount(ctx, store.Site.Provider)
+	return fmt.Sprintf("events need: checkout: {mode: %s, account: %s}; webhooks must go to %s",
+		store.Site.Provider.Mode(), account, cmp.Or(f.PublicURL, "PUBLIC_URL")+accounts.WebhookPath), err
+}
+
+// checkAccount returns the id of an account if buyers can pay into it. "payments selftest" checks more.
+func checkAccount(ctx context.Context, provider *stripe.Client) (string, error) {
+	account, err := provider.Account(ctx)
 	if err != nil {
 		return "", fmt.Errorf("the secret key was not accepted: %w", err)
 	}
-	if _, err := p.List(ctx, payment.TimeRange{From: time.Now().Add(-time.Hour), To: time.Now()}, ""); err != nil {
-		return "", fmt.Errorf("the secret key may not read payments: %w", err)
+	for _, r := range selftest.Inspect(ctx, provider, nil) {
+		if r.Outcome == selftest.Failed && r.Check != selftest.CheckOnlyThose {
+			return "", errors.New(r.Text)
+		}
 	}
-	return fmt.Sprintf("events need: checkout: {mode: %s, account: %s}; webhooks must go to %s/webhooks/stripe",
-		p.Mode(), account, cmp.Or(f.PublicURL, "PUBLIC_URL")), nil
+	return account, nil
 }
 
 func (s *server) checkMail(ctx context.Context, sendTo string) (string, error) {

@@ -33,6 +33,8 @@ type sections struct {
 
 	SMTP   *mail.Config    `yaml:"smtp"`
 	Notify *webhook.Config `yaml:"notify"`
+
+	PaymentAccounts []accountSettings `yaml:"payment_accounts"`
 }
 
 // choices lets the settings file report a wrong word together with its other mistakes.

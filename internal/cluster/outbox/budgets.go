@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
 
 // Budgets divides the rate limit of each account at the payment provider among all workers and frontends. They request
@@ -17,7 +18,7 @@ type Budgets struct{ accounts map[string]*account }
 
 const (
 	// AccountsMax limits how many payment provider accounts can have a call budget. Any others must wait.
-	AccountsMax = 64
+	AccountsMax = 2 * organization.AllPaymentAccountsMax
 	// PermitTTL is the time within which a permit to call the payment provider must be used.
 	PermitTTL = 2 * time.Second
 	// grantRetryDelay is how long to wait before asking again, after permits to call the provider were refused.

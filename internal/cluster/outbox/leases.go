@@ -41,8 +41,9 @@ const (
 	// buyer is still waiting.
 	LeaseTTL = 30 * time.Second
 
-	// workersMax is the maximum number of workers that are tracked. Further workers get no effects.
-	workersMax = 1024
+	// workersMax is the maximum number of workers that are tracked. Further workers get no effects. A frontend has one
+	// for each payment account.
+	workersMax = 16 * AccountsMax
 )
 
 // Available returns how many new leases can be granted now, up to the requested number.
@@ -118,8 +119,7 @@ func (l *Leases) sweep(now time.Duration) {
 }
 
 // searchMax limits how many pending effects one call of LeaseDueEffects examines, because the search blocks the shard.
-// Effects that are skipped also count toward the limit. A payment account with no workers and more than searchMax
-// pending effects can therefore delay the effects of other accounts.
+// Effects that are skipped also count toward the limit.
 const searchMax = 4 * query.LeasesMax
 
 // LeaseDueEffects picks the most urgent tasks (effects) that are due, reserves them for the requesting worker, and
@@ -137,10 +137,7 @@ func (l *Leases) LeaseDueEffects(
 		return nil
 	}
 	visit := func(e holdfast.Effect) bool {
-		// The only effects without a payment mode (test or live) are mails for events that take no payments. Any worker
-		// may send those, whatever its payment account.
-		accountMatches := e.Account == request.Account && e.Mode == request.Mode || e.Mode == 0
-		if slices.Contains(request.Kinds, e.Kind) && accountMatches && l.Acquire(now, e.ID, request.Worker) {
+		if slices.Contains(request.Kinds, e.Kind) && l.Acquire(now, e.ID, request.Worker) {
 			if e.Kind == holdfast.EffectCapture {
 				e.Purchase = m.Purchase(e.Order)
 			}
@@ -148,11 +145,17 @@ func (l *Leases) LeaseDueEffects(
 		}
 		return len(leased) < room
 	}
-	if kinds := request.Kinds; len(kinds) == 1 &&
-		(kinds[0] == holdfast.EffectReceipt || kinds[0] == holdfast.EffectNotify) {
-		m.DueMessages(kinds[0], searchMax, visit) // tickets are mailed however many captures are waiting
-	} else {
-		m.DueEffects(searchMax, visit)
+	if slices.ContainsFunc(request.Kinds, func(kind holdfast.EffectKind) bool { return !isMessage(kind) }) {
+		m.DuePayments(holdfast.PaymentAccount{Name: request.Account, Mode: request.Mode}, searchMax, visit)
+	}
+	for _, kind := range request.Kinds { // tickets are mailed however many captures are waiting, and by any worker
+		if isMessage(kind) && len(leased) < room {
+			m.DueMessages(kind, searchMax, visit)
+		}
 	}
 	return leased
+}
+
+func isMessage(kind holdfast.EffectKind) bool {
+	return kind == holdfast.EffectReceipt || kind == holdfast.EffectNotify
 }

@@ -149,12 +149,13 @@ type Change struct {
 }
 
 var entryTexts = map[holdfast.LedgerEntryKind]string{
-	holdfast.LedgerSale:             locale.Message("Paid again"),
-	holdfast.LedgerRefund:           locale.Message("Refund"),
-	holdfast.LedgerProviderRefund:   locale.Message("Refund"),
-	holdfast.LedgerCaptureFailed:    locale.Message("Payment failed"),
-	holdfast.LedgerInvoiceCancelled: locale.Message("Invoice cancelled"),
-	holdfast.LedgerChargeback:       locale.Message("Charged back"),
+	holdfast.LedgerSale:               locale.Message("Paid again"),
+	holdfast.LedgerRefund:             locale.Message("Refund"),
+	holdfast.LedgerProviderRefund:     locale.Message("Refund"),
+	holdfast.LedgerCaptureFailed:      locale.Message("Payment failed"),
+	holdfast.LedgerInvoiceCancelled:   locale.Message("Invoice cancelled"),
+	holdfast.LedgerChargeback:         locale.Message("Charged back"),
+	holdfast.LedgerChargebackReversed: locale.Message("Chargeback reversed"),
 }
 
 // Changes returns one row in the language l for each ledger entry that has changed the order's amount since the sale.

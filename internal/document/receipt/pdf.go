@@ -135,7 +135,7 @@ func (s *sheet) draw() {
 	s.y += 4 * gap
 	s.header(l.Text("Item"))
 	for _, line := range r.Lines {
-		text := LineText(line, l)
+		text := LineText(r.Kind, line, l)
 		if line.Count > 0 {
 			text = strconv.Itoa(line.Count) + " × " + text
 		}

@@ -15,7 +15,7 @@ import (
 // Heading returns what the document of a kind of ledger entry is called, with its number. isInvoice is that of its order.
 func Heading(kind holdfast.LedgerEntryKind, number string, isInvoice bool, l *locale.Locale) string {
 	switch {
-	case kind != holdfast.LedgerSale:
+	case !kind.HasReceipt():
 		return l.Text("Credit note {number}", "number", number)
 	case isInvoice:
 		return l.Text("Invoice {number}", "number", number)
@@ -60,8 +60,11 @@ func Kind(r *holdfast.Receipt) string {
 // IssuedAt returns the document's time in the venue's time zone, which decides its month.
 func IssuedAt(r *holdfast.Receipt) time.Time { return timezone.In(r.At.UnixMilli(), r.TimeZone) }
 
-// LineText returns what a line is for.
-func LineText(line holdfast.ReceiptLine, l *locale.Locale) string {
+// LineText returns what a line is for, on the document of a kind of ledger entry.
+func LineText(kind holdfast.LedgerEntryKind, line holdfast.ReceiptLine, l *locale.Locale) string {
+	if kind == holdfast.LedgerChargebackReversed {
+		return l.Text("Chargeback reversed")
+	}
 	switch line.Kind {
 	case holdfast.PartOrderFee:
 		return cmp.Or(line.Name, l.Text("Fees"))

@@ -107,6 +107,8 @@ func (d *Dashboard) routes() []route {
 		{"GET /organization/mail", owners, ofOrganization(d.sampleMail)},
 		{"GET /organization/translations", owners, ofOrganization(d.translationsPage)},
 		{"POST /organization/translations", owners, ofOrganization(d.translationsPage)},
+		{"GET /organization/payments", owners, ofOrganization(d.paymentsPage)},
+		{"POST /organization/payments", owners, ofOrganization(d.paymentsPage)},
 		{"GET /organization/people", owners, ofOrganization(d.peoplePage)},
 		{"POST /organization/people", owners, ofOrganization(d.peoplePage)},
 		{"GET /organization/webhooks", owners, ofOrganization(d.webhooksPage)},

@@ -325,12 +325,12 @@ func (r *review) listChanges(all []organizer.Difference) {
 }
 
 // paymentAccounts returns the accounts that the events of one of the person's organizations may name.
-func (req *request) paymentAccounts(organization string) ([]string, error) {
-	found, err := organizer.ListQuotas.Call(req.Context(), req.callerFor(organization), organizer.ListRequest{})
-	if len(found.Items) == 0 {
-		return nil, err
+func (req *request) paymentAccounts(organization string) (ids []string, _ error) {
+	found, err := organizer.ListPaymentAccounts.Call(req.Context(), req.callerFor(organization), organizer.None{})
+	for _, a := range found.Items {
+		ids = append(ids, a.Account)
 	}
-	return found.Items[0].PaymentAccounts, err
+	return ids, err
 }
 
 // newEvent shows and handles the form that creates a draft.

@@ -18,6 +18,7 @@ var settingsTabs = []tab{
 	{Text: "Look and texts", Path: "/organization"},
 	{Text: "Defaults for events", Path: "/organization/defaults"},
 	{Text: "Translations", Path: "/organization/translations"},
+	{Text: "Payments", Path: "/organization/payments"},
 	{Text: "Colleagues", Path: "/organization/people"},
 	{Text: "API keys", Path: "/api-keys"},
 	{Text: "Webhooks", Path: "/organization/webhooks"},

@@ -131,7 +131,7 @@ func getReceipts(c *Call, in *organizer.OrderRef) (organizer.Receipts, error) {
 			one.DueOn = receipt.DueAt(&r).Format(time.DateOnly)
 		}
 		for _, line := range r.Lines {
-			one.Lines = append(one.Lines, organizer.ReceiptLine{Text: receipt.LineText(line, locale.English),
+			one.Lines = append(one.Lines, organizer.ReceiptLine{Text: receipt.LineText(r.Kind, line, locale.English),
 				Count: line.Count, TaxTotal: orderjson.Taxed(line.Taxed)})
 		}
 		out.Receipts = append(out.Receipts, one)

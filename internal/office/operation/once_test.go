@@ -318,7 +318,9 @@ func TestInterruptedChangesOfAnOrderHappenOnce(t *testing.T) {
 var withoutKey = []*organizer.Row{organizer.CreateEvent.Row, organizer.PutCodes.Row, organizer.RevokeCodes.Row,
 	organizer.CreateAPIKey.Row, organizer.UndoScan.Row, organizer.CreateWebhook.Row,
 	organizer.CopyShow.Row, organizer.RepeatDate.Row,
-	organizer.Redeliver.Row} // the receiver knows a repeat by its id
+	organizer.ConnectPaymentAccount.Row, // see TestKeysOfAnAccountAreCheckedAndNeverComeBack
+	organizer.RunPaymentSelftest.Row,    // a repeat is another test
+	organizer.Redeliver.Row}             // the receiver knows a repeat by its id
 
 func TestChangesWithoutAKeyCanBeRepeated(t *testing.T) {
 	s := newShop(t)

@@ -53,8 +53,9 @@ type Config struct {
 	Members     []string        // the nodes whose health the checks of an event include; only operators may ask them
 	Brands      *brand.Cache    // is told of changes; may be nil
 	Webhooks    webhook.Config  // its endpoints are not used
-	NoRateLimit bool            // lets staff make any number of calls; for package company, which plays a year in minutes
-	Budget      *budget.Budget  // of the frontend; nil means no limits
+	Payments    Payments
+	NoRateLimit bool           // lets staff make any number of calls; for package company, which plays a year in minutes
+	Budget      *budget.Budget // of the frontend; nil means no limits
 	// MailInvitation tells a person of an invitation. It returns why it could not, or "". It may be nil.
 	MailInvitation func(ctx context.Context, organization string, i organizer.Invitation) string
 }
@@ -64,6 +65,7 @@ type Service struct {
 	Config
 	perStaff      *overload.Buckets[[2]string] // operations of one user or API key
 	invitations   *overload.Buckets[string]    // mailed invitations of one organization
+	providerCalls *overload.Buckets[string]    // operations of one organization that call the payment provider
 	clients       userClients
 	doorLists     cache.Cache[holdfast.EventID, []byte] // compressed
 	scannedEvents Recent[view.Event]
@@ -74,9 +76,10 @@ type Service struct {
 func New(c Config) *Service {
 	c.Printer = cmp.Or(c.Printer, new(ticket.Printer))
 	return &Service{
-		Config:      c,
-		perStaff:    overload.NewBuckets[[2]string](staffPerSecond, staffBurst),
-		invitations: overload.NewBuckets[string](invitationsPerHour/3600.0, invitationsPerHour),
+		Config:        c,
+		perStaff:      overload.NewBuckets[[2]string](staffPerSecond, staffBurst),
+		providerCalls: overload.NewBuckets[string](providerCallsPerHour/3600.0, providerCallsBurst),
+		invitations:   overload.NewBuckets[string](invitationsPerHour/3600.0, invitationsPerHour),
 	}
 }
 

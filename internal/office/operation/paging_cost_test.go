@@ -22,12 +22,13 @@ import (
 
 func TestEveryListHasPagesOrFitsOnOne(t *testing.T) {
 	itemsMax := map[reflect.Type]int{
-		reflect.TypeFor[organizer.DateList]():       eventspec.DatesMax,
-		reflect.TypeFor[organizer.DeliveryList]():   organization.DeliveriesMax,
-		reflect.TypeFor[organizer.History]():        holdfast.HistoryMax,
-		reflect.TypeFor[organizer.HolderMailList](): holdfast.MessagesPerEventMax,
-		reflect.TypeFor[organizer.InvitationList](): organization.InvitationsMax,
-		reflect.TypeFor[organizer.WebhookList]():    organization.WebhooksMax,
+		reflect.TypeFor[organizer.DateList]():           eventspec.DatesMax,
+		reflect.TypeFor[organizer.DeliveryList]():       organization.DeliveriesMax,
+		reflect.TypeFor[organizer.History]():            holdfast.HistoryMax,
+		reflect.TypeFor[organizer.HolderMailList]():     holdfast.MessagesPerEventMax,
+		reflect.TypeFor[organizer.InvitationList]():     organization.InvitationsMax,
+		reflect.TypeFor[organizer.PaymentAccountList](): 2 * holdfast.PaymentAccountsMax, // its own, and granted ones
+		reflect.TypeFor[organizer.WebhookList]():        organization.WebhooksMax,
 	}
 	// These have items, but add something up or describe a change.
 	noLists := []reflect.Type{reflect.TypeFor[organizer.Checks](), reflect.TypeFor[organizer.CodeGroups](),

@@ -94,6 +94,7 @@ var topics = []holdfast.NotificationReason{
 	holdfast.NotificationRefundGranted,
 	holdfast.NotificationRefundFailed,
 	holdfast.NotificationRefundRetried,
+	holdfast.NotificationInquiry,
 	holdfast.NotificationDisputeWon,
 	holdfast.NotificationDisputeLost,
 	holdfast.NotificationDetailsChanged,

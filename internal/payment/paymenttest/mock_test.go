@@ -49,8 +49,16 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 	_, _ = client.Void(ctx, act)
 	_, _ = client.Refund(ctx, act)
 	_, _ = client.Refunds(ctx, act.Payment)
-	_, _ = client.Find(ctx, key, payment.TimeRange{From: now.Add(-time.Hour), To: now})
+	_, _ = client.Find(ctx, key)
+	for _, related := range []payment.Related{{Type: "charge", ID: "ch_1"}, {Type: "dispute", ID: "dp_1"}, {Type: "refund", ID: "re_1"}} {
+		_, _ = client.PaymentOf(ctx, related)
+	}
+	_, _, _ = client.Permissions(ctx)
+	if works, err := client.WalletsWork(ctx, "example.com"); !works || err != nil {
+		t.Errorf("Stripe's example of a registered domain is not recognised: %v", err)
+	}
 	_, _ = client.List(ctx, payment.TimeRange{From: now.Add(-time.Hour), To: now}, "pi_3Mt")
+	_ = client.PayAsBrowser(ctx, "pk_test_123", payment.Payment{Ref: act.Payment, ClientSecret: payment.NewSecret("s")}, "pm_card_visa")
 	act.FirstSentAt = time.Time{}
 	_, _ = client.Refund(ctx, act)
 	// The client sends some follow-up requests only if Stripe reports a disputed charge, or marks a refund response as
@@ -88,6 +96,8 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 	for _, want := range []string{
 		"POST /v1/payment_intents ", "GET /v1/payment_intents/pi_3Mt?", "GET /v1/payment_intents?", "POST /v1/payment_intents/pi_3Mt/capture ",
 		"POST /v1/payment_intents/pi_3Mt/cancel ", "POST /v1/refunds ", "GET /v1/refunds?", "GET /v1/refunds/re_3Mt ", "GET /v1/disputes?", "GET /v1/account ",
+		"GET /v1/payment_intents/search?", "GET /v1/charges/ch_1 ", "GET /v1/disputes/dp_1 ", "GET /v1/payment_method_domains?",
+		"POST /v1/payment_intents/pi_3Mt/confirm ", "GET /v1/balance ", "GET /v1/customers?", "GET /v1/payouts?", "GET /v1/webhook_endpoints?",
 	} {
 		if !slices.ContainsFunc(heard.calls, func(c call) bool { return strings.HasPrefix(c.what+" ", want) }) {
 			t.Errorf("stripe-mock got no request for %s", want)
@@ -108,6 +118,7 @@ type call struct {
 }
 
 func (r *recorder) RoundTrip(in *http.Request) (*http.Response, error) {
+	in.Header.Set("Authorization", "Bearer sk_test_123") // stripe-mock knows no publishable keys
 	out, err := http.DefaultTransport.RoundTrip(in)
 	if err != nil {
 		return nil, err
@@ -134,7 +145,8 @@ func startMock(t *testing.T) string {
 	build.Stderr = os.Stderr
 	binary, err := build.Output()
 	must(t, err)
-	mock := exec.CommandContext(t.Context(), strings.TrimSpace(string(binary)), "-http-addr", "127.0.0.1:0")
+	mock := exec.CommandContext(t.Context(), strings.TrimSpace(string(binary)),
+		"-http-addr", "127.0.0.1:0", "-https-addr", "127.0.0.1:0") // without the second, it listens on every interface
 	mock.Stderr = os.Stderr
 	out, err := mock.StdoutPipe()
 	must(t, err)

@@ -223,12 +223,12 @@ func testFind(t *testing.T, f Fixture) {
 	p := f.create(t, eur(10_00), holdfast.CaptureManual)
 	other := f.create(t, eur(11_00), holdfast.CaptureManual)
 	span := payment.TimeRange{From: p.Created.Add(-time.Minute), To: other.Created.Add(time.Minute)}
-	found, err := f.Provider.Find(t.Context(), p.Key, span)
+	found, err := f.Provider.Find(t.Context(), p.Key)
 	must(t, err)
 	if len(found) != 1 || found[0].Ref != p.Ref || found[0].Key != p.Key {
 		t.Errorf("found %+v", found)
 	}
-	found, err = f.Provider.Find(t.Context(), NewKey(), span)
+	found, err = f.Provider.Find(t.Context(), NewKey())
 	must(t, err)
 	if len(found) != 0 {
 		t.Errorf("an unused key has payments: %+v", found)

@@ -135,6 +135,12 @@ func (w *world) createOnce(a *attempt) error {
 		return err
 	}
 	if a.ref != "" && a.ref != p.Ref {
+		// Once the idempotency key is gone, an unpaid payment looks like the one that a server error has left behind.
+		status := w.entry(a.ref).Status
+		isUnpaid := status == words[payment.StatusOpen] || status == words[payment.StatusCancelled]
+		if isUnpaid && payment.IdempotencyKeyMayHaveExpired(a.intent.FirstSentAt, w.bank.Now()) {
+			return nil
+		}
 		w.Fatalf("the key created %s and %s", a.ref, p.Ref)
 	}
 	a.ref = p.Ref
@@ -295,12 +301,15 @@ func (w *world) entry(ref payment.Ref) sandbox.PaymentSummary {
 
 // check verifies the invariants of the sandbox's payments, and that Fetch reports their true state.
 func (w *world) check() {
-	of := map[string]int{}
+	earlier := map[string]string{}
 	for _, e := range w.bank.Payments() {
-		of[e.Key]++
-		if of[e.Key] > 1 {
-			w.Fatalf("the key %s created two payments", e.Key)
+		// A server error can leave a payment behind. No caller may ever get that one.
+		for _, a := range w.keys {
+			if a.ref != "" && string(a.ref) == earlier[e.Key] {
+				w.Fatalf("the key %s created another payment after %s was returned", e.Key, a.ref)
+			}
 		}
+		earlier[e.Key] = e.Payment
 		if e.CapturedMinor != 0 && e.CapturedMinor != e.AmountMinor || e.RefundedMinor > e.CapturedMinor {
 			w.Fatalf("the amounts are inconsistent: %+v", e)
 		}

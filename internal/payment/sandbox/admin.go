@@ -35,6 +35,14 @@ func (s *Server) routeAdmin(mux *http.ServeMux) {
 	admin("POST /sandbox/clock", s.adminClock)
 	admin("GET /sandbox/faults", func(*http.Request) (any, error) { return map[string]any{"faults": s.Faults()}, nil })
 	admin("PUT /sandbox/faults", s.adminFaults)
+	admin("PUT /sandbox/account", func(r *http.Request) (any, error) {
+		var in AccountSettings
+		err := readJSON(r, &in)
+		if err == nil {
+			s.SetAccount(in)
+		}
+		return in, err
+	})
 	admin("POST /sandbox/endpoints", s.adminEndpoint)
 	admin("GET /sandbox/books", func(*http.Request) (any, error) {
 		return map[string]any{
@@ -95,6 +103,7 @@ func (s *Server) adminEndpoint(r *http.Request) (any, error) {
 	var in struct {
 		URL    string `json:"url"`
 		Secret string `json:"secret"`
+		Thin   bool   `json:"thin"`
 	}
 	if err := readJSON(r, &in); err != nil {
 		return nil, err
@@ -104,7 +113,7 @@ func (s *Server) adminEndpoint(r *http.Request) (any, error) {
 		in.Secret == "" {
 		return nil, invalidError("an endpoint needs a URL and a secret")
 	}
-	return map[string]any{}, s.AddEndpoint(Endpoint{URL: in.URL, Secret: payment.NewSecret(in.Secret)})
+	return map[string]any{}, s.AddEndpoint(Endpoint{URL: in.URL, Secret: payment.NewSecret(in.Secret), Thin: in.Thin})
 }
 
 // Act is a simulated action on a payment by the buyer, a bank, or a user of the provider's dashboard.
@@ -119,13 +128,17 @@ const (
 	ActCapture      Act = "capture"
 	ActRefund       Act = "refund"       // refund ActArguments.AmountMinor; 0 means all that is left
 	ActFailRefunds  Act = "fail_refunds" // fail all refunds of the payment
-	ActDispute      Act = "dispute"
-	ActWinDispute   Act = "win_dispute"
-	ActLoseDispute  Act = "lose_dispute"
-	ActExpire       Act = "expire" // expire the authorisation now
+	// ActDispute opens a dispute about ActArguments.AmountMinor, or turns an inquiry into one; 0 means all that is left.
+	ActDispute        Act = "dispute"
+	ActInquire        Act = "inquire"     // like ActDispute, but the bank only asks
+	ActWinDispute     Act = "win_dispute" // also closes an inquiry, or reverses a loss
+	ActLoseDispute    Act = "lose_dispute"
+	ActBlockDispute   Act = "block_dispute"   // the dispute is prevented, and the merchant keeps the money
+	ActResolveDispute Act = "resolve_dispute" // the dispute is prevented by paying the buyer
+	ActExpire         Act = "expire"          // expire the authorisation now
 )
 
-// ActArguments are the parameters of ActConfirm and ActRefund.
+// ActArguments are the parameters of ActConfirm, ActRefund, ActDispute and ActInquire.
 type ActArguments struct {
 	Method      string `json:"method,omitempty"`
 	AmountMinor int64  `json:"amount,omitempty"`
@@ -177,10 +190,10 @@ func (s *Server) act(id string, act Act, args ActArguments) (refused *apiError) 
 			s.failRefund(r)
 		}
 		return nil
-	case ActDispute:
-		return s.openDispute(in)
-	case ActWinDispute, ActLoseDispute:
-		return s.closeDispute(in, act == ActWinDispute)
+	case ActDispute, ActInquire:
+		return s.openDispute(in, args.AmountMinor, act == ActInquire)
+	case ActWinDispute, ActLoseDispute, ActBlockDispute, ActResolveDispute:
+		return s.closeDispute(in, act)
 	}
 	return invalid("", "", "The action does not exist.")
 }

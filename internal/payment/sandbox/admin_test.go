@@ -110,7 +110,7 @@ func TestAdminAPI(t *testing.T) {
 	ask("PUT", "/sandbox/faults", `{"faults":[{"do":"explode"}]}`, 400)
 	ask("POST", "/sandbox/endpoints", `{"url":"nowhere","secret":"x"}`, 400)
 	ask("POST", "/sandbox/endpoints", `{"url":"http://127.0.0.1:1/webhooks/stripe","secret":"whsec_1"}`, 200)
-	ask("GET", "/v1/customers", "", 404)
+	ask("GET", "/v1/invoices", "", 404)
 	secret = payment.NewSecret("sk_test_other")
 	ask("GET", "/sandbox/books", "", 401)
 	ask("GET", "/v1/account", "", 401)

@@ -4,9 +4,10 @@ import (
 	"cmp"
 	"crypto/rand"
 	"maps"
-	"net/http"
+	"regexp"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
@@ -36,9 +37,8 @@ func (s *Server) createIntent(r *request) (any, *apiError) {
 		types = []string{"card"}
 	}
 	capture := map[string]holdfast.CaptureMethod{"manual": holdfast.CaptureManual, "automatic": holdfast.CaptureAutomatic}[method]
-	if !slices.Equal(payment.Methods(types).Usable(holdfast.Currency(currency), capture), types) {
-		return nil, invalid("", "payment_method_types",
-			"A payment method type is invalid, or does not support the currency or the capture_method.")
+	if refused := s.checkMethods(types, holdfast.MoneyFromProvider(amount, holdfast.Currency(currency)), capture); refused != nil {
+		return nil, refused
 	}
 	if refused := checkMetadata(metadata); refused != nil {
 		return nil, refused
@@ -62,6 +62,20 @@ func (s *Server) createIntent(r *request) (any, *apiError) {
 	s.save(in)
 	s.emitWebhook("payment_intent.created", in)
 	return in, nil
+}
+
+// checkMethods refuses a whole payment if one of its methods does not suit it, as Stripe does.
+func (s *Server) checkMethods(types []string, amount holdfast.Money, capture holdfast.CaptureMethod) *apiError {
+	switch {
+	case s.account.CannotCharge:
+		return invalid("testmode_charges_only", "", "This account cannot make charges yet.")
+	case slices.ContainsFunc(types, func(name string) bool { return slices.Contains(s.account.InactiveMethods, name) }):
+		return invalid("", "payment_method_types", "A payment method type is not activated for this account.")
+	case !slices.Equal(payment.Methods(types).Usable(amount, capture), types):
+		return invalid("", "payment_method_types",
+			"A payment method type is invalid, or does not support the amount, the currency or the capture_method.")
+	}
+	return nil
 }
 
 // checkAmount returns an error if Stripe would reject the amount, which is given as in Stripe's API (usually in cents).
@@ -284,6 +298,42 @@ func (s *Server) listIntents(r *request) (any, *apiError) {
 	return list, nil
 }
 
+// searchLag is how old a payment must be for the search to find it.
+const searchLag = time.Minute
+
+var metadataQuery = regexp.MustCompile(`^metadata\['([^']+)'\]:'([^']+)'$`)
+
+func (s *Server) searchIntents(r *request) (any, *apiError) {
+	limit, refused := pageSize(r)
+	wanted := metadataQuery.FindStringSubmatch(r.form.take("query"))
+	r.form.takeList("expand")
+	if refused = cmp.Or(refused, r.form.rejectUnknown()); refused != nil {
+		return nil, refused
+	}
+	if wanted == nil {
+		return nil, invalid("", "query", "The sandbox searches for one value of the metadata only.")
+	}
+	list := page{Object: "search_result", Data: []any{}, URL: "/v1/payment_intents/search"}
+	indexedUntil := s.now().Add(-searchLag).Unix()
+	for _, in := range slices.Backward(s.data.intentsByAge) {
+		if in.Metadata[wanted[1]] == wanted[2] && in.Created <= indexedUntil && len(list.Data) < limit {
+			view, refused := s.visibleIntent(r, in, "data.")
+			if refused != nil {
+				return nil, refused
+			}
+			list.Data = append(list.Data, view)
+		}
+	}
+	return list, nil
+}
+
+func (s *Server) getCharge(r *request) (any, *apiError) {
+	if have := s.data.charges[r.id]; have != nil {
+		return have, r.form.rejectUnknown()
+	}
+	return nil, missing("charge", r.id)
+}
+
 func (s *Server) createRefund(r *request) (any, *apiError) {
 	id := r.form.take("payment_intent")
 	text := r.form.take("amount")
@@ -356,24 +406,15 @@ func (s *Server) listDisputes(r *request) (any, *apiError) {
 		return nil, refused
 	}
 	list := page{Object: "list", Data: []any{}, URL: "/v1/disputes"}
-	if d := s.data.disputeOf[id]; d != nil {
+	for _, d := range slices.Backward(s.data.disputesOf[id]) {
 		list.Data = append(list.Data, d)
 	}
 	return list, nil
 }
 
-func (s *Server) getAccount(r *request) (any, *apiError) {
-	if r.fromBrowser {
-		return nil, &apiError{
-			Type:    "invalid_request_error",
-			Message: "This needs the secret key.",
-			status:  http.StatusForbidden,
-		}
+func (s *Server) getDispute(r *request) (any, *apiError) {
+	if have := s.data.disputes[r.id]; have != nil {
+		return have, r.form.rejectUnknown()
 	}
-	return map[string]any{
-		"id":              s.cfg.Account,
-		"object":          "account",
-		"charges_enabled": true,
-		"payouts_enabled": true,
-	}, r.form.rejectUnknown()
+	return nil, missing("dispute", r.id)
 }

@@ -43,7 +43,8 @@ type Config struct {
 	Webhooks  Webhooks
 	// Timing of the simulated banks, with the defaults in parentheses:
 	//   - LateAfter: how long a slow bank takes to decide on a payment (20 s)
-	//   - RefundAfter, DisputeAfter: the time until a refund or dispute changes state (30 s)
+	//   - RefundAfter: the time until a refund changes state (30 s)
+	//   - DisputeAfter: the time from the capture to the dispute of pm_card_createDispute (3 s)
 	//   - HangFor: the response time with the test payment method pm_sandbox_hang (90 s)
 	LateAfter, RefundAfter, DisputeAfter, HangFor time.Duration
 	// Transport sends the webhooks. Default: a private http.Transport.
@@ -57,6 +58,7 @@ type Latency struct{ Base, Mean, Max time.Duration }
 type Endpoint struct {
 	URL    string
 	Secret payment.Secret // whsec_…, signs the webhooks
+	Thin   bool           // its events name the changed object instead of including it
 }
 
 // Webhooks configures faults in the delivery of webhooks. With the zero value, webhooks are sent without delay or
@@ -97,7 +99,7 @@ func (c *Config) RateLimits() payment.RateLimits {
 func (c *Config) setDefaults() error {
 	c.LateAfter = cmp.Or(c.LateAfter, 20*time.Second)
 	c.RefundAfter = cmp.Or(c.RefundAfter, 30*time.Second)
-	c.DisputeAfter = cmp.Or(c.DisputeAfter, 30*time.Second)
+	c.DisputeAfter = cmp.Or(c.DisputeAfter, 3*time.Second)
 	c.HangFor = cmp.Or(c.HangFor, 90*time.Second)
 	c.Account = cmp.Or(c.Account, "acct_sandbox")
 	if c.Transport == nil {

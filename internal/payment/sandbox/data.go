@@ -102,7 +102,24 @@ type dispute struct {
 	PaymentIntent string            `json:"payment_intent"`
 	Reason        string            `json:"reason"`
 	Status        string            `json:"status"`
+
+	BalanceTransactions []balanceTransaction `json:"balance_transactions"` // the money that was taken, and given back
+	IsChargeRefundable  bool                 `json:"is_charge_refundable"`
 }
+
+type balanceTransaction struct {
+	Amount int64 `json:"amount"`
+}
+
+// taken returns what the dispute has cost the merchant so far.
+func (d *dispute) taken() (amount int64) {
+	for _, t := range d.BalanceTransactions {
+		amount -= t.Amount
+	}
+	return amount
+}
+
+func (d *dispute) isInquiry() bool { return d.Status == "warning_needs_response" }
 
 // The states of a payment intent.
 const (
@@ -123,21 +140,23 @@ type data struct {
 	charges      map[string]*charge
 	refunds      map[string]*refund
 	refundsOf    map[string][]*refund // keyed by intent id, in order of creation
-	disputeOf    map[string]*dispute  // keyed by intent id; an intent has at most one
+	disputes     map[string]*dispute
+	disputesOf   map[string][]*dispute // keyed by intent id, in order of creation
 	random       *rand.Rand
 	startedNs    uint64 // when the sandbox started; part of every id
 }
 
 func newData(seed uint64) *data {
 	return &data{
-		intents:   map[string]*intent{},
-		indexByID: map[string]int{},
-		charges:   map[string]*charge{},
-		refunds:   map[string]*refund{},
-		refundsOf: map[string][]*refund{},
-		disputeOf: map[string]*dispute{},
-		random:    rand.New(rand.NewPCG(seed, 0x5eed)),
-		startedNs: uint64(time.Now().UnixNano()),
+		intents:    map[string]*intent{},
+		indexByID:  map[string]int{},
+		charges:    map[string]*charge{},
+		refunds:    map[string]*refund{},
+		refundsOf:  map[string][]*refund{},
+		disputes:   map[string]*dispute{},
+		disputesOf: map[string][]*dispute{},
+		random:     rand.New(rand.NewPCG(seed, 0x5eed)),
+		startedNs:  uint64(time.Now().UnixNano()),
 	}
 }
 
@@ -166,6 +185,16 @@ func (b *data) putRefund(r *refund) {
 		b.refundsOf[r.PaymentIntent] = append(of, r)
 	}
 	b.refunds[r.ID] = r
+}
+
+func (b *data) putDispute(d *dispute) {
+	of := b.disputesOf[d.PaymentIntent]
+	if i := slices.IndexFunc(of, func(have *dispute) bool { return have.ID == d.ID }); i >= 0 {
+		of[i] = d
+	} else {
+		b.disputesOf[d.PaymentIntent] = append(of, d)
+	}
+	b.disputes[d.ID] = d
 }
 
 // chargeOf returns an intent's latest charge, or nil if there is none.
@@ -201,11 +230,11 @@ func (b *data) summaries() []PaymentSummary {
 			Refunds:       len(b.refundsOf[in.ID]),
 			CreatedMs:     in.Created * 1000,
 		}
-		if c := b.chargeOf(in); c != nil {
+		if c := b.chargeOf(in); c != nil && c.Captured {
 			e.RefundedMinor = c.AmountRefunded
 		}
-		if d := b.disputeOf[in.ID]; d != nil && d.Status != "won" {
-			e.DisputedMinor = d.Amount
+		for _, d := range b.disputesOf[in.ID] {
+			e.DisputedMinor += d.taken()
 		}
 		list = append(list, e)
 	}

@@ -35,8 +35,8 @@ func FaultKinds() []FaultKind { return slices.Clone(faultKinds) }
 // both are zero, it stays until SetFaults replaces it.
 type Fault struct {
 	Kind FaultKind `json:"do"`
-	// Op limits the fault to one operation: create, fetch, list, confirm, capture, cancel, refund, refunds, disputes or
-	// account. Empty means all.
+	// Op limits the fault to one operation: create, fetch, list, search, confirm, capture, cancel, charges, refund, refunds,
+	// disputes, domains or account. Empty means all.
 	Op      string `json:"op,omitempty"`
 	Count   int    `json:"count,omitempty"`
 	ForMs   int64  `json:"for_ms,omitempty"`   // duration, measured on the sandbox's clock

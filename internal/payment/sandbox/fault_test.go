@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -215,6 +216,9 @@ func TestStoredErrorsDoNotBlockNewKeys(t *testing.T) {
 			return err
 		})
 		payments := b.Payments()
+		if do == sandbox.ErrorAfter { // each first create has left a payment whose secret nobody has
+			payments = slices.DeleteFunc(payments, func(p sandbox.PaymentSummary) bool { return p.Status == "requires_payment_method" })
+		}
 		if len(payments) != 2 || payments[0].CapturedMinor != 100_00 || payments[0].RefundedMinor != 30_00 ||
 			payments[0].Refunds != 1 ||
 			payments[1].Status != "canceled" {
@@ -268,20 +272,61 @@ func TestConcurrentWorkersUseSameKeys(t *testing.T) {
 	}
 }
 
-// The provider creates a payment but returns an error. The retry must find that payment, even if a wrong clock claims
-// that the request was first sent 44 minutes after the payment was created.
-func TestPaymentWithLaterCreationTimeIsFound(t *testing.T) {
-	b := open(t, sandbox.Config{})
-	in := b.intent(100_00)
-	in.FirstSentAt = in.FirstSentAt.Add(44 * time.Minute)
-	b.must(b.SetFaults(sandbox.Fault{Kind: sandbox.ErrorAfter, Count: 1}))
-	if _, err := b.client.Create(t.Context(), in); payment.KindOf(err) != payment.ResultUnknown {
-		t.Errorf("the first try: %v", err)
+// The provider stores a server error for a new payment in a busy account. The retry must not read the account's payments.
+func TestCreateGoesOnAfterAStoredError(t *testing.T) {
+	for _, fault := range []sandbox.FaultKind{sandbox.ErrorBefore, sandbox.ErrorAfter} {
+		b := open(t, sandbox.Config{})
+		in := b.intent(100_00)
+		b.must(b.SetFaults(sandbox.Fault{Kind: fault, Count: 1}))
+		if _, err := b.client.Create(t.Context(), in); payment.KindOf(err) != payment.ResultUnknown {
+			t.Errorf("the first try: %v", err)
+		}
+		p := b.create(in)
+		if reads := b.Counts().Reads; reads != 0 {
+			t.Errorf("%s: the retry has made %d reads", fault, reads)
+		}
+		if again := b.create(in); again.Ref != p.Ref || p.Key != in.Key {
+			t.Errorf("%s: the retry has created %+v, and the next one %+v", fault, p, again)
+		}
 	}
-	p, err := b.client.Create(t.Context(), in)
-	b.must(err)
-	if payments := b.Payments(); len(payments) != 1 || p.Key != in.Key {
-		t.Errorf("found %+v, and the sandbox's payments are %+v", p, payments)
+}
+
+// Find costs two reads, for a new payment as for one that a thousand others have followed.
+func TestFindDoesNotGrowWithTheAccount(t *testing.T) {
+	b := open(t, sandbox.Config{WritesPerSecond: 1_000_000})
+	oldest := b.create(b.intent(100_00))
+	newest := oldest
+	b.Advance(time.Hour)
+	for range 250 {
+		newest = b.create(b.intent(100_00))
+	}
+	for _, p := range []payment.Payment{oldest, newest} {
+		before := b.Counts().Reads
+		found, err := b.client.Find(t.Context(), p.Key)
+		if reads := b.Counts().Reads - before; err != nil || len(found) != 1 || found[0].Ref != p.Ref || reads != 2 {
+			t.Errorf("found %+v with %d reads: %v", found, reads, err)
+		}
+	}
+}
+
+// A method that the account has not activated does not keep buyers from paying by card.
+func TestRefusedMethodLeavesCards(t *testing.T) {
+	b := open(t, sandbox.Config{})
+	b.SetAccount(sandbox.AccountSettings{InactiveMethods: []string{"klarna"}})
+	in := b.intent(100_00)
+	in.Methods = payment.Methods{"card", "klarna"}
+	p := b.create(in)
+	if again := b.create(in); again.Ref != p.Ref || !slices.Equal(p.Methods, []string{"card"}) {
+		t.Errorf("the payment is %+v, and after a retry %+v", p, again)
+	}
+}
+
+// Stripe's message about a missing permission quotes the key, so only the permission's name is kept.
+func TestErrorNamesTheMissingPermission(t *testing.T) {
+	b := open(t, sandbox.Config{})
+	b.SetAccount(sandbox.AccountSettings{Lacks: []string{"accounts_kyc_basic_read"}})
+	if _, err := b.client.Account(t.Context()); err == nil || !strings.Contains(err.Error(), "accounts_kyc_basic_read") {
+		t.Errorf("got %v", err)
 	}
 }
 

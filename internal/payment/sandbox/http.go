@@ -106,22 +106,28 @@ type request struct {
 // An endpoint is one method of the API. Its handle function runs under the server's lock and returns the response.
 type endpoint struct {
 	op             string
-	openToBrowsers bool // also allowed with the publishable key
+	openToBrowsers bool   // also allowed with the publishable key
+	permission     string // that the secret key needs
 	handle         func(s *Server, r *request) (any, *apiError)
 }
 
 var endpoints = map[string]endpoint{
-	"POST /v1/payment_intents":              {"create", false, (*Server).createIntent},
-	"GET /v1/payment_intents":               {"list", false, (*Server).listIntents},
-	"GET /v1/payment_intents/{id}":          {"fetch", true, (*Server).getIntent},
-	"POST /v1/payment_intents/{id}/confirm": {"confirm", true, (*Server).confirmIntent},
-	"POST /v1/payment_intents/{id}/capture": {"capture", false, (*Server).captureIntent},
-	"POST /v1/payment_intents/{id}/cancel":  {"cancel", false, (*Server).cancelIntent},
-	"POST /v1/refunds":                      {"refund", false, (*Server).createRefund},
-	"GET /v1/refunds":                       {"refunds", false, (*Server).listRefunds},
-	"GET /v1/refunds/{id}":                  {"refunds", false, (*Server).getRefund},
-	"GET /v1/disputes":                      {"disputes", false, (*Server).listDisputes},
-	"GET /v1/account":                       {"account", false, (*Server).getAccount},
+	"POST /v1/payment_intents":              {"create", false, "payment_intent_write", (*Server).createIntent},
+	"GET /v1/payment_intents":               {"list", false, "payment_intent_read", (*Server).listIntents},
+	"GET /v1/payment_intents/search":        {"search", false, "payment_intent_read", (*Server).searchIntents},
+	"GET /v1/payment_intents/{id}":          {"fetch", true, "payment_intent_read", (*Server).getIntent},
+	"POST /v1/payment_intents/{id}/confirm": {"confirm", true, "payment_intent_write", (*Server).confirmIntent},
+	"POST /v1/payment_intents/{id}/capture": {"capture", false, "payment_intent_write", (*Server).captureIntent},
+	"POST /v1/payment_intents/{id}/cancel":  {"cancel", false, "payment_intent_write", (*Server).cancelIntent},
+	"GET /v1/charges/{id}":                  {"charges", false, "charge_read", (*Server).getCharge},
+	"POST /v1/refunds":                      {"refund", false, "charge_write", (*Server).createRefund},
+	"GET /v1/refunds":                       {"refunds", false, "charge_read", (*Server).listRefunds},
+	"GET /v1/refunds/{id}":                  {"refunds", false, "charge_read", (*Server).getRefund},
+	"GET /v1/disputes":                      {"disputes", false, "dispute_read", (*Server).listDisputes},
+	"GET /v1/disputes/{id}":                 {"disputes", false, "dispute_read", (*Server).getDispute},
+	"GET /v1/account":                       {"account", false, "accounts_kyc_basic_read", (*Server).getAccount},
+	"GET /v1/payment_method_domains":        {"domains", false, "payment_method_domain_read", (*Server).listDomains},
+	"GET /v1/customers":                     {"customers", false, needlessPermission, (*Server).listCustomers},
 }
 
 func (s *Server) routes() http.Handler {
@@ -208,11 +214,15 @@ func (s *Server) admit(
 ) (fault requestFault, refused *apiError) {
 	s.withLock(func() {
 		s.counts.Requests++
+		if r.Method == http.MethodGet && !req.fromBrowser {
+			s.counts.Reads++
+		}
 		w.Header().Set("Request-Id", s.data.newID("req"))
 		fault.kind, fault.slowDelay = s.pickFault(e.op)
 		fault.latency = s.latency()
 		reason := ""
-		switch {
+		switch refused = s.account.refusal(e, req); {
+		case refused != nil:
 		case fault.kind == Unavailable:
 			refused = errUnavailable
 		case fault.kind == Busy:
@@ -313,10 +323,7 @@ func (s *Server) reserveKey(
 // checkAPIKey returns an error unless the request has a valid API key. The secret key works for every endpoint, and
 // the publishable key only for those that browsers use.
 func (s *Server) checkAPIKey(r *http.Request, e endpoint, req *request) *apiError {
-	key, _, basic := r.BasicAuth()
-	if !basic {
-		key = strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
-	}
+	key := keyInHeader(r)
 	if key == "" {
 		key = req.form.take("key")
 	}

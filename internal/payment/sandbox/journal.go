@@ -67,8 +67,10 @@ func openJournal(name string, s *Server) (*journal, error) {
 			s.save(r)
 		}
 	}
-	for _, d := range s.data.disputeOf {
-		s.save(d)
+	for _, of := range s.data.disputesOf {
+		for _, d := range of {
+			s.save(d)
+		}
 	}
 	s.idempotencyKeys.deleteOld(s.now())
 	for _, k := range s.idempotencyKeys.byAge {
@@ -116,7 +118,7 @@ func (s *Server) restore(l journalLine) {
 		l.Refund.dueMs = l.DueMs
 		b.putRefund(l.Refund)
 	case l.Dispute != nil:
-		b.disputeOf[l.Dispute.PaymentIntent] = l.Dispute
+		b.putDispute(l.Dispute)
 	case l.Key != nil:
 		s.idempotencyKeys.put(l.Key)
 	}
@@ -139,7 +141,7 @@ func (s *Server) save(objects ...any) {
 			l.Refund = o
 			l.DueMs = o.dueMs
 		case *dispute:
-			s.data.disputeOf[o.PaymentIntent] = o
+			s.data.putDispute(o)
 			l.Dispute = o
 		}
 		s.journal.add(l)

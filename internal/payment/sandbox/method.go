@@ -77,7 +77,7 @@ var methods = []Method{
 		ID:          "pm_card_createDispute",
 		Number:      "4000000000000259",
 		Type:        "card",
-		Description: "succeeds; disputed 30 s after the capture",
+		Description: "succeeds; disputed 3 s after the capture",
 		disputed:    true,
 	},
 	{

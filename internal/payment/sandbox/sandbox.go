@@ -26,6 +26,7 @@ type Server struct {
 	idempotencyKeys  *keyStore
 	total            rateLimiter
 	byEndpoint       map[string]rateLimiter // by route pattern
+	account          AccountSettings
 	faults           []*Fault
 	scheduled        queue[string]    // ids of objects with a scheduled change
 	deliveries       queue[*delivery] // webhooks to send
@@ -38,6 +39,7 @@ type Server struct {
 // Counts holds the numbers of requests and webhooks since the sandbox started.
 type Counts struct {
 	Requests         uint64 `json:"requests"`
+	Reads            uint64 `json:"reads"`    // GET requests with the secret key; Stripe limits them for each month
 	Limited          uint64 `json:"limited"`  // requests refused with status 429
 	Replayed         uint64 `json:"replayed"` // requests answered from the idempotency key store
 	Faults           uint64 `json:"faults"`
@@ -76,9 +78,9 @@ func New(cfg Config) (*Server, error) {
 func (s *Server) Handler() http.Handler { return s.handler }
 
 // Serve serves requests on l until ctx ends, and then closes l and the sandbox. Running requests get one second to
-// finish.
-func (s *Server) Serve(ctx context.Context, l net.Listener) error {
-	web := &http.Server{Handler: s.handler, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute}
+// finish. It also serves the other accounts, as Accounts does, but does not close them.
+func (s *Server) Serve(ctx context.Context, l net.Listener, others ...*Server) error {
+	web := &http.Server{Handler: Accounts(s, others...), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute}
 	failed := make(chan error, 1) // buffered so that the goroutine below never blocks
 	go func() { failed <- web.Serve(l) }()
 	select {

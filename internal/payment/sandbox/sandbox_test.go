@@ -265,11 +265,11 @@ func TestRefundStates(t *testing.T) {
 func TestDisputes(t *testing.T) {
 	b := open(t, sandbox.Config{})
 	p := b.captured("pm_card_createDispute")
-	if got := b.look(p).Dispute; got.State != 0 {
+	if got := b.look(p); got.Disputed {
 		t.Errorf("disputed at once: %+v", got)
 	}
 	b.Advance(30 * time.Second)
-	if got := b.look(p).Dispute; got != (payment.Dispute{State: holdfast.DisputeOpened, AmountMinor: 100_00}) {
+	if got := b.look(p).Disputes[0]; got != (holdfast.Dispute{ID: got.ID, State: holdfast.DisputeOpened, AmountMinor: 100_00}) {
 		t.Errorf("the dispute is %+v", got)
 	}
 	_, err := b.client.Refund(t.Context(), b.refund(p, 1, 1_00))
@@ -277,7 +277,7 @@ func TestDisputes(t *testing.T) {
 		t.Errorf("a disputed payment was refunded: %v", err)
 	}
 	b.must(b.Act(p.Ref, sandbox.ActWinDispute, sandbox.ActArguments{}))
-	if got := b.look(p).Dispute.State; got != holdfast.DisputeWon {
+	if got := b.look(p).Disputes[0].State; got != holdfast.DisputeWon {
 		t.Errorf("after the dispute was won the payment is %v", got)
 	}
 	if _, err := b.client.Refund(t.Context(), b.refund(p, 1, 1_00)); err != nil {
@@ -286,7 +286,7 @@ func TestDisputes(t *testing.T) {
 	lost := b.captured("pm_card_visa")
 	b.must(b.Act(lost.Ref, sandbox.ActDispute, sandbox.ActArguments{}))
 	b.must(b.Act(lost.Ref, sandbox.ActLoseDispute, sandbox.ActArguments{}))
-	if got := b.look(lost).Dispute.State; got != holdfast.DisputeLost {
+	if got := b.look(lost).Disputes[0].State; got != holdfast.DisputeLost {
 		t.Errorf("after the dispute was lost the payment is %v", got)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// This file implements the state changes of payments, refunds and disputes. Callers hold the server's lock.
+// This file implements the state changes of payments and refunds. Callers hold the server's lock.
 
 // confirm attempts to pay a Stripe payment intent with method m. If m requires authentication, the buyer is sent to the
 // simulated bank page under baseURL, and from there to returnURL.
@@ -169,6 +169,13 @@ func (s *Server) cancel(in *intent, reason string) *apiError {
 	case succeeded, canceled, processing:
 		return unexpectedState(in, "canceled")
 	}
+	if in.Status == needsCapture { // API version 2023-10-16 calls a void a refund
+		c := s.data.chargeOf(in)
+		c.AmountRefunded = c.Amount
+		c.Refunded = true
+		s.save(c)
+		s.emitWebhook("charge.refunded", c)
+	}
 	in.Status = canceled
 	in.CanceledAt = new(s.now().Unix())
 	in.AmountCapturable = 0
@@ -187,13 +194,12 @@ func (s *Server) refund(in *intent, amount int64, reason string, metadata map[st
 	if in.Status != succeeded || c == nil {
 		return nil, unexpectedState(in, "refunded")
 	}
-	d := s.data.disputeOf[in.ID]
 	left := c.AmountCaptured - c.AmountRefunded
 	if amount == 0 {
 		amount = left
 	}
 	switch {
-	case d != nil && d.Status != "won":
+	case slices.ContainsFunc(s.data.disputesOf[in.ID], func(d *dispute) bool { return d.taken() > 0 }):
 		return nil, &apiError{
 			Type:    "invalid_request_error",
 			Code:    "charge_disputed",
@@ -244,6 +250,9 @@ func (s *Server) refund(in *intent, amount int64, reason string, metadata map[st
 	c.Refunded = c.AmountRefunded == c.AmountCaptured
 	s.save(r, c)
 	s.emitWebhook("charge.refunded", c)
+	if c.Refunded {
+		s.closeInquiries(in)
+	}
 	return r, nil
 }
 
@@ -260,43 +269,6 @@ func (s *Server) failRefund(r *refund) {
 	r.dueMs = 0
 	s.save(r, c)
 	s.emitWebhook("charge.refund.updated", r)
-}
-
-func (s *Server) openDispute(in *intent) *apiError {
-	c := s.data.chargeOf(in)
-	if in.Status != succeeded || c == nil || c.Disputed {
-		return unexpectedState(in, "disputed")
-	}
-	c.Disputed = true
-	d := &dispute{
-		ID:            s.data.newID("dp"),
-		Object:        "dispute",
-		Amount:        c.AmountCaptured - c.AmountRefunded,
-		Charge:        c.ID,
-		Created:       s.now().Unix(),
-		Currency:      in.Currency,
-		Metadata:      map[string]string{},
-		PaymentIntent: in.ID,
-		Reason:        "fraudulent",
-		Status:        "needs_response",
-	}
-	s.save(d, c)
-	s.emitWebhook("charge.dispute.created", d)
-	return nil
-}
-
-func (s *Server) closeDispute(in *intent, won bool) *apiError {
-	d := s.data.disputeOf[in.ID]
-	if d == nil || d.Status == "won" || d.Status == "lost" {
-		return unexpectedState(in, "closed")
-	}
-	d.Status = "lost"
-	if won {
-		d.Status = "won"
-	}
-	s.save(d)
-	s.emitWebhook("charge.dispute.closed", d)
-	return nil
 }
 
 // applyScheduled makes the state change that was scheduled at dueMs for the refund or payment intent with the given id.
@@ -326,7 +298,7 @@ func (s *Server) applyScheduled(id string, dueMs int64) {
 	case succeeded:
 		in.private.DueMs = 0
 		s.save(in)
-		s.openDispute(in)
+		s.openDispute(in, 0, false)
 	}
 }
 

@@ -30,8 +30,9 @@ func (s *Server) emitWebhook(kind string, object any) {
 	if len(s.endpoints) == 0 {
 		return
 	}
-	raw, err := json.Marshal(map[string]any{
-		"id":               s.data.newID("evt"),
+	id := s.data.newID("evt")
+	whole := encode(map[string]any{
+		"id":               id,
 		"object":           "event",
 		"api_version":      apiVersion,
 		"created":          s.now().Unix(),
@@ -41,14 +42,15 @@ func (s *Server) emitWebhook(kind string, object any) {
 		"request":          map[string]any{"id": nil, "idempotency_key": nil},
 		"data":             map[string]any{"object": object},
 	})
-	if err != nil {
-		panic(err) // the sandbox's own types always encode as JSON
-	}
 	w := s.cfg.Webhooks
 	for _, to := range s.endpoints {
 		if s.chance(w.LostPerMille) {
 			s.counts.WebhooksLost++
 			continue
+		}
+		raw := whole
+		if to.Thin {
+			raw = s.thinEvent(id, kind, object)
 		}
 		copies := 1
 		if s.chance(w.DuplicatesPerMille) {
@@ -62,6 +64,30 @@ func (s *Server) emitWebhook(kind string, object any) {
 			s.queueDelivery(at.UnixMilli(), &delivery{body: raw, to: to, firstDueMs: at.UnixMilli()})
 		}
 	}
+}
+
+// thinEvent returns an event that only names the object.
+func (s *Server) thinEvent(id, kind string, object any) []byte {
+	var named struct{ ID, Object string }
+	_ = json.Unmarshal(encode(object), &named) // every object has both
+	return encode(map[string]any{
+		"id":       id,
+		"object":   "v2.core.event",
+		"created":  s.now().UTC().Format("2006-01-02T15:04:05.000Z"),
+		"type":     "v1." + kind,
+		"livemode": false,
+		"related_object": map[string]any{
+			"id": named.ID, "type": named.Object, "url": "/v1/" + named.Object + "s/" + named.ID,
+		},
+	})
+}
+
+func encode(object any) []byte {
+	raw, err := json.Marshal(object)
+	if err != nil {
+		panic(err) // the sandbox's own types always encode as JSON
+	}
+	return raw
 }
 
 func (s *Server) chance(perMille uint32) bool {

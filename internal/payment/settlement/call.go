@@ -40,6 +40,9 @@ func (w *Worker) CallProvider(
 		err = call(callCtx)
 		cancel()
 		w.stats.countCall(class, err)
+		if class == payment.PriorityReconcile {
+			w.reconcileReads.Add(1)
+		}
 		w.logConfigurationError(err)
 		refusal, ok := errors.AsType[*payment.Error](err)
 		if !ok || refusal.Kind != payment.RateLimited {

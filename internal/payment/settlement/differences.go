@@ -1,6 +1,8 @@
 package settlement
 
 import (
+	"slices"
+
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 )
@@ -39,7 +41,7 @@ var repairAdvice = map[DifferenceKind]string{
 	CapturedDiffers:             "find out who captured at the provider; refund the difference there, or refund the order",
 	RefundNotRecorded:           "the refund was made at the provider: order refund takes the tickets back, and no money moves again; payments reconcile --accept-refunds leaves them valid",
 	RefundMissingAtProvider:     "run payments reconcile --repair: the order then says that the refund failed, and the organizer returns the money",
-	DisputeDiffers:              "run payments reconcile --repair: the shard gets the state of the dispute",
+	DisputeDiffers:              "run payments reconcile --repair: the shard gets the state of each dispute; if the difference stays, the log says why",
 	MissingAtProvider:           "check which account the workers' keys belong to; if it is the right one, refund the order",
 	EffectDeadLettered:          "remove the cause, then run payments retry; or return the money of a refund by other means, then run payments mark-refunded",
 	OrderWithoutPayment:         "this is a bug: please report it; refunding the order ends the difference",
@@ -65,9 +67,11 @@ type Difference struct {
 	Currency       holdfast.Currency
 	Effect         holdfast.EffectID // the payment's pending or dead-lettered effect; 0 if none
 	RepairAdvice   string            // what an operator should do
-	Repaired       bool              // true if the provider's state has now been reported to the shard
+	Repaired       bool              // true if the difference is gone since the shard was told the provider's state
 
-	shardCapturedMinor int64 // captured amount according to the shard
+	shardCapturedMinor int64            // captured amount according to the shard
+	atProvider         *payment.Payment // as it was last read; nil if the provider does not have it, or was not asked
+	repairFailed       bool             // the repair has ended with an error, and may work next time
 }
 
 func newDifference(kind DifferenceKind, recorded *holdfast.Payment, p *payment.Payment) Difference {
@@ -83,6 +87,7 @@ func newDifference(kind DifferenceKind, recorded *holdfast.Payment, p *payment.P
 		d.Effect = recorded.Effect
 	}
 	if p != nil {
+		d.atProvider = p
 		d.Payment = p.Ref
 		d.Hold = p.Key.Hold
 		d.Attempt = p.Key.Attempt
@@ -91,6 +96,18 @@ func newDifference(kind DifferenceKind, recorded *holdfast.Payment, p *payment.P
 		d.Currency = p.Amount.Currency
 	}
 	return d
+}
+
+// isSame reports whether two differences are about the same payment, and the provider has said the same of it.
+func (d *Difference) isSame(other *Difference) bool {
+	if d.Kind != other.Kind || d.Payment != other.Payment || d.Hold != other.Hold || d.Attempt != other.Attempt {
+		return false
+	}
+	if d.atProvider == nil || other.atProvider == nil {
+		return true
+	}
+	return d.ProviderStatus == other.ProviderStatus && d.ProviderMinor == other.ProviderMinor &&
+		slices.Equal(d.atProvider.Disputes, other.atProvider.Disputes)
 }
 
 // compareStates compares the shard's and the provider's records of a payment. It returns the kind of difference, or ""
@@ -149,7 +166,8 @@ func isFullyRefunded(recorded *holdfast.Payment, p *payment.Payment) bool {
 	if p != nil {
 		left = p.CapturedMinor - p.RefundedMinor
 	}
-	return recorded.State == holdfast.PaymentCaptured && recorded.Dispute == 0 && recorded.Ledger.Owed == 0 &&
+	isDisputed := len(recorded.Disputes) > 0 || p != nil && p.Disputed
+	return recorded.State == holdfast.PaymentCaptured && !isDisputed && recorded.Ledger.Owed == 0 &&
 		recorded.Ledger.Captured == recorded.Ledger.Refunded &&
 		left <= recorded.Ledger.ManuallyRefunded
 }
@@ -163,12 +181,18 @@ func compareCaptured(recorded *holdfast.Payment, p *payment.Payment) DifferenceK
 		return SoldButNotCaptured
 	case p.CapturedMinor < recorded.Ledger.Captured || refunded < 0:
 		return CapturedDiffers
+	case !sameDisputes(recorded.Disputes, p.Disputes):
+		return DisputeDiffers
 	case refunded > refundedByProvider(recorded)+recorded.Ledger.Owed:
 		return RefundNotRecorded
 	case refunded < refundedByProvider(recorded):
 		return RefundMissingAtProvider
-	case p.Dispute.State != recorded.Dispute && !(recorded.Dispute == holdfast.DisputeLost && p.Dispute.State != 0):
-		return DisputeDiffers
 	}
 	return ""
+}
+
+// sameDisputes reports whether two lists have the same disputes, in any order.
+func sameDisputes(recorded, atProvider []holdfast.Dispute) bool {
+	isMissing := func(d holdfast.Dispute) bool { return !slices.Contains(recorded, d) }
+	return len(recorded) == len(atProvider) && !slices.ContainsFunc(atProvider, isMissing)
 }

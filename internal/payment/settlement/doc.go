@@ -9,6 +9,8 @@
 //   - It executes the effect, by calling the provider.
 //   - It acknowledges (acks) the effect, by sending the result to the shard as a command.
 //
+// A Worker serves one account at the provider. A frontend runs one for each account, so that they do not delay each other.
+//
 // Workers keep no durable state: if one crashes, another executes the effect again. This is safe because every call to
 // the provider is idempotent, and the shard tolerates repeated and reordered commands.
 //
@@ -29,7 +31,9 @@
 //	status.go       the Executor's status check; if the payment is authorised, it asks the shard to sell
 //	webhook.go      receives the provider's webhooks, and checks the payments that they name
 //	checks.go       keeps the process from checking a payment twice
-//	reconcile.go    compares the provider's payment records with those of the shards
+//	reconcile.go    compares the provider's payment records of an event with those of its shard
+//	periodic.go     does that for the whole account, within the provider's monthly allowance of reads
+//	activity.go     what the workers of an account tell each other
 //	restore.go      after a restore from a backup, gives buyers the seats that they have paid for
 //	differences.go  the mismatches that this comparison can find, and how to repair each
 //	call.go         makes one call to the provider: waits for a permit, and obeys a 429

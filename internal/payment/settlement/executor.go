@@ -30,6 +30,10 @@ type Executor struct {
 	// a backup. Both are part of each payment key, which lets the executor recognize this cluster's payments.
 	ClusterIdentity func(context.Context, holdfast.ShardID) (holdfast.ClusterIdentity, error)
 
+	// Owns reports whether an event is paid to our account. The account's holder can write any key on a payment, so a
+	// payment that names another event is foreign.
+	Owns func(context.Context, holdfast.EventRef) (bool, error)
+
 	// FindPaidOrder returns the order that the given payment has already paid for, or nil if it finds none. This
 	// optional lookup avoids sending a second Sell command for one payment, which would be harmless but wasteful.
 	FindPaidOrder func(context.Context, holdfast.EventRef, payment.Key, payment.Ref) *holdfast.Order

@@ -7,9 +7,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 )
 
-// Collectors returns the worker's metrics. Their names start with holdfast_settlement_.
-func (w *Worker) Collectors() (all []prometheus.Collector) {
-	s := &w.stats
+// Collectors returns the metrics. Their names start with holdfast_settlement_.
+func (s *Stats) Collectors() (all []prometheus.Collector) {
 	counter := func(name, help string, labels prometheus.Labels, f func() uint64) {
 		all = append(all, prometheus.NewCounterFunc(
 			prometheus.CounterOpts{Name: "holdfast_settlement_" + name, Help: help, ConstLabels: labels},

@@ -3,6 +3,7 @@ package settlement_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
@@ -312,7 +314,7 @@ func TestRunReconcilesPeriodically(t *testing.T) {
 		}
 		w.settled(10 * time.Minute)
 		registry := prometheus.NewPedanticRegistry()
-		registry.MustRegister(w.worker.Collectors()...)
+		registry.MustRegister(w.worker.Stats().Collectors()...)
 		families, err := registry.Gather()
 		if err != nil || len(families) < 10 {
 			t.Errorf("%d metric families, %v", len(families), err)
@@ -341,5 +343,33 @@ func TestWaitingPaymentsAreMeasured(t *testing.T) {
 		w.must(w.bank.SetFaults())
 		w.await("no payment waits any more", 4*time.Hour, func() bool { return stats.OldestWaitSeconds.Load() == 0 })
 		w.settled(10 * time.Minute)
+	})
+}
+
+// Several workers of one account list its payments once in each interval, however many events it has. Another worker
+// takes over when that one stops.
+func TestOneWorkerListsOnceForAllEvents(t *testing.T) {
+	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
+		var last begun
+		for i := range 10 {
+			w.event = w.cluster.LoadEvent(concert(func(s *eventspec.Spec) { s.Name = fmt.Sprint("concert-", i) }))
+			last = w.buy(1, "pm_card_visa")
+		}
+		w.halt()
+		w.reconcileEvery = time.Minute
+		w.start()
+		stopFirst := w.stop
+		defer stopFirst()
+		time.Sleep(time.Second)
+		w.start()
+		before := w.bank.Counts().Reads
+		time.Sleep(10 * time.Minute)
+		if reads := w.bank.Counts().Reads - before; reads < 6 || reads > 16 || w.worker.Stats().LastReconciledUnixMs.Load() != 0 {
+			t.Errorf("%d reads in ten intervals, or the second worker has reconciled too", reads)
+		}
+		stopFirst()
+		w.offline()
+		w.must(w.bank.Act(last.paying.Ref, sandbox.ActDispute, sandbox.ActArguments{}))
+		w.await("the other worker finds the dispute", 2*time.Minute, func() bool { return w.order(last).Disputed })
 	})
 }

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	mathrand "math/rand/v2"
+	"iter"
 	"slices"
 	"time"
 
@@ -52,10 +52,11 @@ type ReconcileOptions struct {
 }
 
 const (
-	lookBackDefault   = 7 * 24 * time.Hour
-	recheckDelay      = 3 * time.Second // wait before a difference is checked again
-	listedPaymentsMax = 8 << 20         // limit on payments listed from the provider
-	rechecksMax       = 10_000          // limit on rechecks; further differences are reported as first found
+	lookBackDefault = 7 * 24 * time.Hour
+	recheckDelay    = 3 * time.Second // wait before a difference is checked again
+	listedPagesMax  = 1 << 16         // limit on the pages of one listing
+	readTriesMax    = 30              // for one page or payment
+	rechecksMax     = 10_000          // limit on rechecks; further differences are reported as first found
 )
 
 // Reconcile compares the provider's and the shard's records of one event's payments, and reports the differences.
@@ -64,30 +65,48 @@ func (w *Worker) Reconcile(ctx context.Context, event holdfast.EventRef, options
 	if err != nil {
 		return Report{}, err
 	}
-	return w.reconcile(ctx, event, options, nil)
-}
-
-// providerPayments holds the payments that the provider has listed for a period.
-type providerPayments struct {
-	period  payment.TimeRange
-	byEvent map[holdfast.EventID][]payment.Payment
-}
-
-// reconcile compares the provider's and the shard's records of one event's payments. To avoid fetching the provider's
-// payments again for each event, the caller may pass them as the last argument.
-func (w *Worker) reconcile(
-	ctx context.Context, event holdfast.EventRef, options ReconcileOptions, listed *providerPayments,
-) (Report, error) {
 	records, err := w.readShardRecords(ctx, event)
 	if err != nil {
 		return Report{}, err
 	}
 	from := records.listingStart(time.Now().Add(-cmp.Or(options.LookBack, lookBackDefault)))
-	if listed == nil || listed.period.From.After(from) {
-		if listed, err = w.listProviderPayments(ctx, records.Cluster, from); err != nil {
-			return Report{}, err
-		}
+	listed, err := w.listSince(ctx, records.Cluster, from)
+	if err != nil {
+		return Report{}, err
 	}
+	return w.reconcile(ctx, event, records, listed, nil, options)
+}
+
+// books is the part of the client with which reconciliation reads the shards.
+type books interface {
+	FindEvents(context.Context, holdfast.EventFilter, ...client.ReadOption) ([]holdfast.EventSummary, error)
+	Payments(context.Context, holdfast.EventRef, ...client.ReadOption) (holdfast.EventPayments, error)
+	Orders(context.Context, holdfast.EventRef, ...client.ReadOption) iter.Seq2[holdfast.Order, error]
+}
+
+// providerPayments holds all payments of the cluster that the provider has created in a period, with their disputes.
+// The zero value stands for no period.
+type providerPayments struct {
+	period   payment.TimeRange
+	untilNow bool // no payment was newer when the listing began
+	byEvent  map[holdfast.EventID][]payment.Payment
+	captured int            // how many have taken money
+	next     payment.Cursor // where a listing that was cut short goes on
+}
+
+// covers reports whether the payment of an attempt that began at this time would be among those listed.
+func (listed *providerPayments) covers(startedAt time.Time) bool {
+	period := listed.period
+	return !period.From.IsZero() && (startedAt.IsZero() || !startedAt.Before(period.From.Add(clockSkewMax))) &&
+		(listed.untilNow || startedAt.Before(period.To.Add(-clockSkewMax)))
+}
+
+// reconcile compares an event's records with what the provider has listed. known has the differences that an earlier
+// call has left. They are reported again without a call to the provider, unless something has changed.
+func (w *Worker) reconcile(
+	ctx context.Context, event holdfast.EventRef, records *shardRecords, listed *providerPayments, known []Difference,
+	options ReconcileOptions,
+) (Report, error) {
 	r := Report{
 		Event:           event,
 		From:            listed.period.From,
@@ -98,17 +117,25 @@ func (w *Worker) reconcile(
 		Currency:        records.Currency,
 		Ledger:          records.Ledger,
 	}
-	suspected := records.compare(listed.byEvent[event.ID], &r)
+	var suspected []Difference
+	for _, d := range records.compare(listed, event.ID, known, &r) {
+		if slices.ContainsFunc(known, func(old Difference) bool { return !old.repairFailed && old.isSame(&d) }) {
+			r.Differences = append(r.Differences, d)
+		} else {
+			suspected = append(suspected, d)
+		}
+	}
 	if len(suspected) == 0 {
 		return r, nil
 	}
 	if !timing.Sleep(ctx, recheckDelay) {
 		return r, ctx.Err()
 	}
-	r.Differences, err = w.recheck(ctx, event, suspected)
+	found, err := w.recheck(ctx, event, suspected)
 	if err == nil && (options.Repair || options.AcceptRefunds) {
-		w.repair(ctx, event, r.Differences, options)
+		err = w.repair(ctx, event, found, options)
 	}
+	r.Differences = append(r.Differences, found...)
 	return r, err
 }
 
@@ -121,7 +148,7 @@ type shardRecords struct {
 }
 
 func (w *Worker) readShardRecords(ctx context.Context, event holdfast.EventRef) (*shardRecords, error) {
-	payments, err := w.cfg.Client.Payments(ctx, event)
+	payments, err := w.books.Payments(ctx, event)
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +166,7 @@ func (w *Worker) readShardRecords(ctx context.Context, event holdfast.EventRef) 
 		records.byHold[p.Hold] = append(records.byHold[p.Hold], p)
 		hasOrder[p.Hold] = hasOrder[p.Hold] || p.HasOrder()
 	}
-	for o, err := range w.cfg.Client.Orders(ctx, event) {
+	for o, err := range w.books.Orders(ctx, event) {
 		if err != nil {
 			return nil, err
 		}
@@ -164,45 +191,75 @@ func (records *shardRecords) listingStart(since time.Time) time.Time {
 	return since
 }
 
-// listProviderPayments reads the provider's payments of all events of the cluster.
-func (w *Worker) listProviderPayments(ctx context.Context, cluster string, from time.Time) (*providerPayments, error) {
-	listed := &providerPayments{
-		period:  payment.TimeRange{From: from, To: time.Now().Add(clockSkewMax)},
-		byEvent: map[holdfast.EventID][]payment.Payment{},
+// listSince reads all payments of the cluster that the provider has created since a time.
+func (w *Worker) listSince(ctx context.Context, cluster string, from time.Time) (*providerPayments, error) {
+	listed, err := w.list(ctx, cluster, payment.TimeRange{From: from, To: time.Now().Add(clockSkewMax)}, "", listedPagesMax)
+	if err != nil {
+		return nil, err
 	}
-	count := 0
-	for after := payment.Cursor(""); ; {
+	if listed.next != "" {
+		return nil, &holdfast.Error{Kind: holdfast.Overloaded, Op: "reconcile",
+			Message: fmt.Sprintf("the provider lists more than %d pages of payments: choose a shorter period", listedPagesMax)}
+	}
+	listed.untilNow = true
+	return listed, nil
+}
+
+// list reads up to pagesMax pages of the provider's payments, newest first. If more follow, the result has a cursor, and
+// its period begins later.
+func (w *Worker) list(
+	ctx context.Context, cluster string, period payment.TimeRange, after payment.Cursor, pagesMax int,
+) (*providerPayments, error) {
+	listed := &providerPayments{period: period, byEvent: map[holdfast.EventID][]payment.Payment{}, next: after}
+	for range pagesMax {
 		var page payment.Page
-		err := w.CallProvider(ctx, payment.PriorityReconcile, "list", func(ctx context.Context) (err error) {
-			page, err = w.cfg.Provider.List(ctx, listed.period, after)
+		err := w.readPatiently(ctx, "list", func(ctx context.Context) (err error) {
+			page, err = w.cfg.Provider.List(ctx, period, listed.next)
 			return err
 		})
-		if payment.KindOf(err).Retryable() && err != nil {
-			if timing.Sleep(ctx, errorPause) {
-				continue
-			}
-		}
 		if err != nil {
 			return nil, err
 		}
 		for _, p := range page.Payments {
-			if p.Key.Cluster == cluster {
-				listed.byEvent[p.Key.Event] = append(listed.byEvent[p.Key.Event], p)
+			listed.period.From = p.Created
+			if p.Key.Cluster != cluster {
+				continue
 			}
-		}
-		count += len(page.Payments)
-		if count > listedPaymentsMax {
-			return nil, &holdfast.Error{
-				Kind: holdfast.Overloaded,
-				Op:   "reconcile",
-				Message: fmt.Sprintf("the provider lists more than %d payments: choose a shorter period",
-					listedPaymentsMax),
+			if p.Disputed {
+				if p, err = w.fetchPatiently(ctx, p.Ref); err != nil {
+					return nil, err
+				}
 			}
+			if p.CapturedMinor > 0 {
+				listed.captured++
+			}
+			listed.byEvent[p.Key.Event] = append(listed.byEvent[p.Key.Event], p)
 		}
-		if after = page.Next; after == "" {
-			return listed, nil
+		listed.next = page.Next
+		if page.Next == "" {
+			listed.period.From = period.From
+			break
 		}
 	}
+	return listed, nil
+}
+
+// readPatiently makes a call for reconciliation, and repeats it after temporary errors.
+func (w *Worker) readPatiently(ctx context.Context, step string, read func(context.Context) error) error {
+	for try := 1; ; try++ {
+		err := w.CallProvider(ctx, payment.PriorityReconcile, step, read)
+		if !payment.KindOf(err).Retryable() || try == readTriesMax || !timing.Sleep(ctx, errorPause) {
+			return err
+		}
+	}
+}
+
+func (w *Worker) fetchPatiently(ctx context.Context, ref payment.Ref) (p payment.Payment, err error) {
+	err = w.readPatiently(ctx, "fetch", func(ctx context.Context) (err error) {
+		p, err = w.cfg.Provider.Fetch(ctx, ref)
+		return err
+	})
+	return p, err
 }
 
 // find returns the shard's record of a provider's payment, or nil.
@@ -218,27 +275,32 @@ func (records *shardRecords) find(p *payment.Payment) *holdfast.Payment {
 	return nil
 }
 
-// compare returns all differences between the provider's listed payments and the shard's records. It also fills in the
-// counts and totals of r.
-func (records *shardRecords) compare(listed []payment.Payment, r *Report) (found []Difference) {
-	r.PaymentsAtProvider = len(listed)
-	seen := make(map[*holdfast.Payment]bool, len(listed))
-	for i := range listed {
-		p := &listed[i]
+// compare returns all differences between the provider's listed payments and the shard's records of an event. For a
+// known difference whose payment is not listed, it uses what the provider has last said. It also fills in the counts and
+// totals of r.
+func (records *shardRecords) compare(
+	listed *providerPayments, event holdfast.EventID, known []Difference, r *Report,
+) (found []Difference) {
+	r.PaymentsAtProvider = len(listed.byEvent[event])
+	atProvider := make(map[payment.Ref]bool, r.PaymentsAtProvider)
+	seen := make(map[*holdfast.Payment]bool, r.PaymentsAtProvider)
+	add := func(p payment.Payment) {
+		recorded := records.find(&p)
+		atProvider[p.Ref] = true
+		seen[recorded] = true
+		found = appendDifference(found, recorded, &p)
+	}
+	for _, p := range listed.byEvent[event] {
 		r.CapturedMinor += p.CapturedMinor
 		r.RefundedMinor += p.RefundedMinor
-		recorded := records.find(p)
-		if recorded != nil {
-			seen[recorded] = true
+		add(p)
+	}
+	missing := map[payment.Ref]bool{}
+	for _, d := range known {
+		missing[d.Payment] = d.Kind == MissingAtProvider
+		if d.atProvider != nil && !atProvider[d.Payment] {
+			add(*d.atProvider)
 		}
-		// The provider's list of payments does not show whether a dispute is open or won. Flag the payment as a
-		// possible difference, so that recheck fetches the payment's full state.
-		if recorded != nil && recorded.Dispute != 0 && recorded.Dispute != holdfast.DisputeLost &&
-			p.Dispute.State != 0 {
-			found = append(found, newDifference(DisputeDiffers, recorded, p))
-			continue
-		}
-		found = appendDifference(found, recorded, p)
 	}
 	for i := range records.Payments {
 		recorded := &records.Payments[i]
@@ -250,7 +312,8 @@ func (records *shardRecords) compare(listed []payment.Payment, r *Report) (found
 			(r.OldestWaitingSince.IsZero() || recorded.StartedAt.Before(r.OldestWaitingSince)) {
 			r.OldestWaitingSince = recorded.StartedAt
 		}
-		if !seen[recorded] {
+		isJudged := recorded.DeadLettered || listed.covers(recorded.StartedAt) || missing[payment.Ref(recorded.Ref)]
+		if isJudged && !seen[recorded] {
 			found = appendDifference(found, recorded, nil)
 		}
 	}
@@ -314,7 +377,7 @@ func (w *Worker) recheck(
 		}
 		var p *payment.Payment
 		if d.Payment != "" {
-			current, err := w.executor.fetchOrCreatePayment(ctx, paymentAttempt{Ref: d.Payment})
+			current, err := w.fetchPatiently(ctx, d.Payment)
 			if err == nil {
 				p = &current
 			} else if payment.KindOf(err) != payment.NotFound {
@@ -341,127 +404,40 @@ func (w *Worker) recheck(
 
 // repair resolves differences between the shard's and the provider's records, by telling the shard each payment's state
 // at the provider. The options select which kinds of difference it repairs.
-func (w *Worker) repair(ctx context.Context, event holdfast.EventRef, found []Difference, options ReconcileOptions) {
+func (w *Worker) repair(ctx context.Context, event holdfast.EventRef, found []Difference, options ReconcileOptions) error {
+	var reported []*Difference
 	for i := range found {
 		d := &found[i]
 		chosen := options.Repair && slices.Contains(repairable, d.Kind) ||
 			options.AcceptRefunds && d.Kind == RefundNotRecorded
-		if d.Payment == "" || !chosen {
+		if d.atProvider == nil || !chosen {
 			continue
 		}
-		p, err := w.executor.fetchOrCreatePayment(ctx, paymentAttempt{Ref: d.Payment})
-		if err == nil && (d.Kind == RefundMissingAtProvider || d.Kind == RefundNotRecorded) {
+		var err error
+		p := *d.atProvider
+		if d.Kind == RefundMissingAtProvider || d.Kind == RefundNotRecorded {
 			err = w.executor.reportRefunds(ctx, event, p, d.shardCapturedMinor, d.shardCapturedMinor-d.ShardMinor)
-		} else if err == nil {
-			_, err = w.executor.reportPayment(
-				ctx,
-				paymentAttempt{
-					Event:         event,
-					Key:           p.Key,
-					Ref:           p.Ref,
-					Total:         p.Amount,
-					CaptureMethod: p.CaptureMethod,
-					StartedAt:     p.Created,
-				},
-				p,
-			)
+		} else {
+			_, err = w.executor.reportPayment(ctx, attemptOf(event, p), p)
 		}
-		d.Repaired = err == nil
 		if err != nil {
+			d.repairFailed = true
 			w.log.Warn("a difference could not be repaired", "payment", string(d.Payment), "kind", string(d.Kind),
 				"error", err)
-		}
-	}
-}
-
-// reconcilePeriodically reconciles all events of the provider account until ctx ends. The interval is random, so that
-// several workers do not all fetch the provider's list of payments at the same time.
-func (w *Worker) reconcilePeriodically(ctx context.Context) {
-	every := w.cfg.ReconcileEvery
-	for timing.Sleep(ctx, every/2+mathrand.N(every)) {
-		differences, err := w.ReconcileAll(ctx)
-		switch {
-		case ctx.Err() != nil:
-			return
-		case err != nil:
-			w.stats.ReconcileFailures.Add(1)
-			w.log.Warn("reconciliation failed", "error", err)
 			continue
 		}
-		w.stats.LastReconciledUnixMs.Store(time.Now().UnixMilli())
-		w.stats.Differences.Store(int64(differences))
-		if differences > 0 {
-			w.log.Error("payments differ between the provider and the shards: run holdfast payments reconcile",
-				"differences", differences)
-		}
+		reported = append(reported, d)
 	}
-}
-
-// The payments of an offloaded event change only through a late dispute or a returned refund, which a webhook normally
-// reports. Card networks allow a dispute for about 120 days.
-const reconcileOffloadedFor = 180 * 24 * time.Hour
-
-// eventsToReconcile returns the events in memory. In the first run after midnight UTC it adds those that were offloaded
-// within reconcileOffloadedFor. A start does not count as a new day, so restarts load no offloaded event.
-func (w *Worker) eventsToReconcile(ctx context.Context, today int64) ([]holdfast.EventSummary, error) {
-	events, err := w.cfg.Client.FindEvents(ctx, holdfast.EventFilter{InMemory: true})
-	w.reconciledDay.CompareAndSwap(0, today)
-	if err != nil || w.reconciledDay.Load() == today {
-		return events, err
+	if len(reported) == 0 {
+		return nil
 	}
-	fromMs := time.Now().Add(-reconcileOffloadedFor).UnixMilli()
-	offloaded, err := w.cfg.Client.FindEvents(ctx, holdfast.EventFilter{OffloadedFromMs: fromMs})
-	return append(events, offloaded...), err
-}
-
-// ReconcileAll compares the provider's and the cluster's payment records for all events that use this worker's provider
-// account. It returns the number of differences that it could not repair.
-func (w *Worker) ReconcileAll(ctx context.Context) (differences int, err error) {
-	account, err := w.providerAccountID(ctx)
+	// The shard may have refused or ignored a report, so only its records say what is repaired.
+	records, err := w.readShardRecords(ctx, event)
 	if err != nil {
-		return 0, err
+		return err
 	}
-	today := time.Now().Unix() / 86_400
-	events, err := w.eventsToReconcile(ctx, today)
-	if err != nil {
-		return 0, err
+	for _, d := range reported {
+		d.Repaired = compareStates(records.find(d.atProvider), d.atProvider) != d.Kind
 	}
-	var listed *providerPayments
-	oldest := time.Now()
-	for _, e := range events {
-		event, err := w.cfg.Client.Event(ctx, e.EventRef, client.AllowStale())
-		if err != nil {
-			return differences, err
-		}
-		if c := event.Spec.PaymentRules; event.Suspended || c.Account != account || c.Mode != w.mode {
-			continue // a suspended event waits for RecoverPayments
-		}
-		if listed == nil {
-			id, err := w.ClusterIdentity(ctx, event.Shard)
-			if err != nil {
-				return differences, err
-			}
-			if listed, err = w.listProviderPayments(ctx, id.Cluster, time.Now().Add(-lookBackDefault)); err != nil {
-				return differences, err
-			}
-		}
-		r, err := w.reconcile(ctx, event.EventRef, ReconcileOptions{Repair: true}, listed)
-		if err != nil {
-			return differences, err
-		}
-		if !r.OldestWaitingSince.IsZero() && r.OldestWaitingSince.Before(oldest) {
-			oldest = r.OldestWaitingSince
-		}
-		for _, d := range r.Differences {
-			w.log.Warn("a payment differs between the provider and the shard", "event", event.Name, "kind",
-				string(d.Kind), "payment", string(d.Payment), "hold", d.Hold.String(), "shard_minor", d.ShardMinor,
-				"provider_minor", d.ProviderMinor, "repaired", d.Repaired)
-			if !d.Repaired {
-				differences++
-			}
-		}
-	}
-	w.reconciledDay.Store(today)
-	w.stats.OldestWaitSeconds.Store(int64(time.Since(oldest) / time.Second))
-	return differences, nil
+	return nil
 }

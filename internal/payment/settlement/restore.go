@@ -70,7 +70,7 @@ func (w *Worker) RecoverPayments(
 		}
 		from := records.listingStart(time.Now().Add(-cmp.Or(lookBack, lookBackDefault)))
 		if listed == nil || listed.period.From.After(from) {
-			if listed, err = w.listProviderPayments(ctx, records.Cluster, from); err != nil {
+			if listed, err = w.listSince(ctx, records.Cluster, from); err != nil {
 				return r, err
 			}
 		}
@@ -79,7 +79,10 @@ func (w *Worker) RecoverPayments(
 		if err != nil {
 			return r, fmt.Errorf("%s: %w", e.Name, err)
 		}
-		report, err := w.reconcile(ctx, e.EventRef, ReconcileOptions{LookBack: lookBack, Repair: true}, listed)
+		if records, err = w.readShardRecords(ctx, e.EventRef); err != nil {
+			return r, err
+		}
+		report, err := w.reconcile(ctx, e.EventRef, records, listed, nil, ReconcileOptions{Repair: true})
 		if err != nil {
 			return r, fmt.Errorf("%s: %w", e.Name, err)
 		}
@@ -114,10 +117,8 @@ func (w *Worker) recoverEvent(
 	}
 	reported := append(open, others...)
 	for _, p := range reported {
-		attempt := paymentAttempt{Event: event, Key: p.Key, Ref: p.Ref, Total: p.Amount,
-			CaptureMethod: p.CaptureMethod, StartedAt: p.Created}
-		p.Dispute = payment.Dispute{} // a list does not have its state; reconciliation reports it
-		if _, err := w.executor.reportPayment(ctx, attempt, p); err != nil {
+		p.Disputes = nil // the shard takes them only after the capture; reconciliation reports them
+		if _, err := w.executor.reportPayment(ctx, attemptOf(event, p), p); err != nil {
 			return nil, err
 		}
 	}

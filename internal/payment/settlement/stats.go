@@ -1,13 +1,15 @@
 package settlement
 
 import (
+	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 )
 
-// Stats counts what a payment worker has done since it started. The counters are exported as metrics.
+// Stats counts what payment workers have done since they started. The counters are exported as metrics.
 type Stats struct {
 	LeaseRequests, LeaseFailures atomic.Uint64 // requests to lease effects, and those that failed
 
@@ -35,6 +37,35 @@ type Stats struct {
 	// were last reconciled.
 	OldestWaitSeconds atomic.Int64
 	ReconcileFailures atomic.Uint64
+
+	mu         sync.Mutex
+	reconciled map[*Worker]reconciled // the parts of Differences and OldestWaitSeconds
+}
+
+// reconciled is what the last reconciliation of one account has left.
+type reconciled struct {
+	differences int
+	oldestWait  time.Duration
+}
+
+// setReconciled replaces a worker's part of Differences and OldestWaitSeconds.
+func (s *Stats) setReconciled(w *Worker, result reconciled) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.reconciled == nil {
+		s.reconciled = map[*Worker]reconciled{}
+	}
+	s.reconciled[w] = result
+	if result == (reconciled{}) {
+		delete(s.reconciled, w)
+	}
+	var all reconciled
+	for _, r := range s.reconciled {
+		all.differences += r.differences
+		all.oldestWait = max(all.oldestWait, r.oldestWait)
+	}
+	s.Differences.Store(int64(all.differences))
+	s.OldestWaitSeconds.Store(int64(all.oldestWait / time.Second))
 }
 
 // EffectStats holds the counters for one kind of effect.
@@ -94,4 +125,4 @@ func (s *Stats) countAck(result holdfast.EffectResult, err error) {
 }
 
 // Stats returns the worker's counters.
-func (w *Worker) Stats() *Stats { return &w.stats }
+func (w *Worker) Stats() *Stats { return w.stats }

@@ -26,6 +26,12 @@ type paymentAttempt struct {
 	StartedAt     time.Time // start of the attempt by the shard's wall clock; zero if unknown
 }
 
+// attemptOf returns the attempt that a payment says it belongs to.
+func attemptOf(event holdfast.EventRef, p payment.Payment) paymentAttempt {
+	return paymentAttempt{Event: event, Key: p.Key, Ref: p.Ref, Total: p.Amount, CaptureMethod: p.CaptureMethod,
+		StartedAt: p.Created}
+}
+
 // operation builds the request to the provider for a capture, void or refund.
 func (attempt paymentAttempt) operation(effect holdfast.Effect) payment.Operation {
 	// The Provider uses FirstSentAt to judge whether the idempotency key may have expired. It is safe to pass a time
@@ -80,23 +86,25 @@ func (x *Executor) checkStatus(
 	if p.Key.Cluster != cluster.Cluster || p.Key.RestoreEpoch != cluster.RestoreEpoch {
 		return CheckResult{Payment: p}, ErrForeignPayment
 	}
-	return x.reportPayment(
-		ctx,
-		paymentAttempt{
-			Event:         holdfast.EventRef{ID: p.Key.Event},
-			Key:           p.Key,
-			Ref:           ref,
-			Total:         p.Amount,
-			CaptureMethod: p.CaptureMethod,
-			StartedAt:     p.Created,
-		},
-		p,
-	)
+	event := holdfast.EventRef{ID: p.Key.Event}
+	if err := x.checkOwner(ctx, event); err != nil {
+		return CheckResult{Payment: p}, err
+	}
+	return x.reportPayment(ctx, attemptOf(event, p), p)
+}
+
+// checkOwner returns ErrForeignPayment unless the event is paid to our account.
+func (x *Executor) checkOwner(ctx context.Context, event holdfast.EventRef) error {
+	owns, err := x.Owns(ctx, event)
+	if err == nil && !owns || errors.Is(err, holdfast.NotFound) {
+		return ErrForeignPayment
+	}
+	return err
 }
 
 // ErrForeignPayment means that a payment was created by another cluster, or by this cluster before it was restored from
-// a backup.
-var ErrForeignPayment = errors.New("the payment belongs to another cluster, or to this cluster before a restore")
+// a backup, or that it names an event of another account.
+var ErrForeignPayment = errors.New("the payment belongs to another cluster or account, or to this cluster before a restore")
 
 // checkAttempt reads the payment of an attempt from the provider, and reports its state to the shard. Unlike
 // CheckStatus, it also works if the provider's id of the payment is unknown.
@@ -117,14 +125,11 @@ func (x *Executor) checkAttempt(ctx context.Context, attempt paymentAttempt) (Ch
 //   - If the payment's id (attempt.Ref) is known, it only reads the payment.
 //   - Otherwise it resends the create request with the original idempotency key, so that the provider returns the
 //     existing payment. At worst this creates a new, unpaid payment, which is harmless.
-//   - If the provider may have forgotten that key by now, it searches the provider's list of payments instead.
+//   - If the provider may have forgotten that key by now, it searches the provider's payments instead.
 func (x *Executor) fetchOrCreatePayment(ctx context.Context, attempt paymentAttempt) (p payment.Payment, err error) {
 	switch {
 	case attempt.Ref != "":
-		err = x.CallProvider(ctx, payment.PriorityFetch, "fetch", func(ctx context.Context) (err error) {
-			p, err = x.Provider.Fetch(ctx, attempt.Ref)
-			return err
-		})
+		return x.fetch(ctx, payment.PriorityFetch, attempt.Ref)
 	case !payment.IdempotencyKeyMayHaveExpired(attempt.StartedAt, x.Now()):
 		err = x.CallProvider(ctx, payment.PriorityCreate, "create", func(ctx context.Context) (err error) {
 			p, err = x.Provider.Create(ctx, payment.CreateRequest{
@@ -138,10 +143,7 @@ func (x *Executor) fetchOrCreatePayment(ctx context.Context, attempt paymentAtte
 	default:
 		var found []payment.Payment
 		err = x.CallProvider(ctx, payment.PriorityFetch, "find", func(ctx context.Context) (err error) {
-			found, err = x.Provider.Find(ctx, attempt.Key, payment.TimeRange{
-				From: attempt.StartedAt.Add(-clockSkewMax),
-				To:   attempt.StartedAt.Add(payment.IdempotencyKeyValidFor + clockSkewMax),
-			})
+			found, err = x.Provider.Find(ctx, attempt.Key)
 			return err
 		})
 		if err == nil && len(found) == 0 {
@@ -150,6 +152,15 @@ func (x *Executor) fetchOrCreatePayment(ctx context.Context, attempt paymentAtte
 			p = found[0]
 		}
 	}
+	return p, err
+}
+
+// fetch reads a payment from the provider.
+func (x *Executor) fetch(ctx context.Context, class payment.PriorityClass, ref payment.Ref) (p payment.Payment, err error) {
+	err = x.CallProvider(ctx, class, "fetch", func(ctx context.Context) (err error) {
+		p, err = x.Provider.Fetch(ctx, ref)
+		return err
+	})
 	return p, err
 }
 
@@ -177,7 +188,11 @@ func (x *Executor) reportPayment(ctx context.Context, attempt paymentAttempt, p 
 		// Money that was refunded directly at the payment provider does not count as paid.
 		paid.AmountMinor = p.CapturedMinor - p.RefundedMinor
 		if paid.AmountMinor <= 0 {
-			return x.failAttempt(ctx, attempt, result)
+			result, err := x.failAttempt(ctx, attempt, result)
+			if err != nil || result.Failed { // the shard has never counted this money
+				return result, err
+			}
+			return result, x.reportDisputes(ctx, attempt, p)
 		}
 	case payment.StatusCancelled:
 		return x.failAttempt(ctx, attempt, result)
@@ -186,10 +201,10 @@ func (x *Executor) reportPayment(ctx context.Context, attempt paymentAttempt, p 
 		return result, nil
 	}
 	result, err := x.sell(ctx, attempt, paid, p, result)
-	if err != nil || p.Dispute.State == 0 {
+	if err != nil {
 		return result, err
 	}
-	return result, x.reportDispute(ctx, attempt, p)
+	return result, x.reportDisputes(ctx, attempt, p)
 }
 
 // sell asks the shard to sell the held seats for this payment. If the shard refuses, sell reports the payment as
@@ -308,42 +323,46 @@ func (x *Executor) failAttempt(ctx context.Context, attempt paymentAttempt, resu
 	return result, err
 }
 
-// reportDispute reports the state of a dispute to the shard. Two workers' reports may arrive out of order, and the
-// shard cannot tell which is newer. So after each report, reportDispute reads the dispute from the provider again, and
-// sends another report if it has changed. That read may fail, so a won dispute is opened again only if the provider
-// still shows an open one after the shard has said that it was won.
-//
-// If the shard has not recorded the capture yet, reportDispute returns an error, and the caller must retry.
-func (x *Executor) reportDispute(ctx context.Context, attempt paymentAttempt, p payment.Payment) error {
-	for knownWon := false; ; {
+// reportDisputes reports the disputes of a payment to the shard, which ignores a report that another has overtaken. If
+// the shard has not recorded the capture yet, reportDisputes returns an error, and the caller must retry.
+func (x *Executor) reportDisputes(ctx context.Context, attempt paymentAttempt, p payment.Payment) error {
+	for _, d := range p.Disputes {
 		err := x.SendCommand(ctx, "dispute", func(ctx context.Context) error {
-			return x.Cluster.ReportDispute(ctx,
-				client.DisputeRequest{Event: attempt.Event, Payment: string(attempt.Ref), State: p.Dispute.State,
-					Amount:    holdfast.Money{AmountMinor: p.Dispute.AmountMinor, Currency: p.Amount.Currency},
-					UnlessWon: !knownWon})
+			return x.Cluster.ReportDispute(ctx, client.DisputeRequest{
+				Event:      attempt.Event,
+				Payment:    string(attempt.Ref),
+				Dispute:    d.ID,
+				State:      d.State,
+				Amount:     holdfast.Money{AmountMinor: d.AmountMinor, Currency: p.Amount.Currency},
+				Refundable: d.Refundable,
+			})
 		})
-		var refused *holdfast.Refusal
-		reported := p.Dispute
-		switch knownWon = errors.Is(err, holdfast.DisputeAlreadyWon); {
-		case knownWon:
-			reported = payment.Dispute{}
-		case errors.As(err, &refused) && !temporaryRefusals[refused.Outcome] && refused.Outcome != holdfast.OrderNotPaid:
-			x.Log.Warn("the shard refused the state of a dispute", "payment", string(attempt.Ref), "refused",
-				refused.Outcome.String())
-			return nil
-		case err != nil, p.Dispute.State == holdfast.DisputeLost: // a lost dispute is final, so skip the re-read
-			return err
-		}
-		if p, err = x.fetchOrCreatePayment(ctx, attempt); err != nil || p.Dispute == reported || p.Dispute.State == 0 {
+		refused, ok := errors.AsType[*holdfast.Refusal](err)
+		if ok && !temporaryRefusals[refused.Outcome] && refused.Outcome != holdfast.OrderNotPaid {
+			x.Log.Error("the shard refused the state of a dispute; reconciliation lists it", "payment",
+				string(attempt.Ref), "refused", refused.Outcome.String())
+		} else if err != nil {
 			return err
 		}
 	}
+	return nil
 }
 
 // HandleWebhook fetches the payment that a webhook names from the provider, and reports its state to the shard. It does
 // nothing if the webhook announces a payment whose order already exists. For a payment of another cluster, it returns
 // ErrForeignPayment.
 func (x *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEvent) error {
+	if webhook.Payment == "" {
+		err := x.CallProvider(ctx, payment.PriorityFetch, "related", func(ctx context.Context) (err error) {
+			webhook.Payment, err = x.Provider.PaymentOf(ctx, webhook.Related)
+			return err
+		})
+		if payment.KindOf(err) == payment.NotFound {
+			return ErrForeignPayment
+		} else if err != nil {
+			return err
+		}
+	}
 	check := func() (CheckResult, error) { return x.checkForWebhook(ctx, webhook) }
 	if webhook.Key.IsZero() {
 		_, err := check()
@@ -390,14 +409,7 @@ func (x *Executor) checkForWebhook(ctx context.Context, webhook payment.WebhookE
 	if err != nil {
 		return CheckResult{}, err
 	}
-	attempt := paymentAttempt{
-		Event:         event,
-		Key:           p.Key,
-		Ref:           p.Ref,
-		Total:         p.Amount,
-		CaptureMethod: p.CaptureMethod,
-		StartedAt:     p.Created,
-	}
+	attempt := attemptOf(event, p)
 	result, err := x.reportPayment(ctx, attempt, p)
 	if err != nil || webhook.Kind != payment.WebhookRefund {
 		return result, err
@@ -480,7 +492,7 @@ func (x *Executor) reportRefunds(
 }
 
 // resolveEvent returns the event that a payment key refers to. It returns ErrForeignPayment if the key was made by
-// another cluster, or by this cluster before it was last restored from a backup.
+// another cluster, or by this cluster before it was last restored from a backup, or if the event is paid to another account.
 func (x *Executor) resolveEvent(ctx context.Context, key payment.Key) (holdfast.EventRef, error) {
 	if key.IsZero() {
 		return holdfast.EventRef{}, ErrForeignPayment
@@ -498,5 +510,5 @@ func (x *Executor) resolveEvent(ctx context.Context, key payment.Key) (holdfast.
 	if key.Cluster != cluster.Cluster || key.RestoreEpoch != cluster.RestoreEpoch {
 		return event, ErrForeignPayment
 	}
-	return event, nil
+	return event, x.checkOwner(ctx, event)
 }

@@ -31,7 +31,8 @@ func (w *Worker) HandleWebhook(ctx context.Context, body []byte, signature strin
 		w.log.Error("a webhook cannot be read: check the configuration of the provider", "error", err)
 		return err
 	}
-	if webhook.Kind == payment.WebhookOther || webhook.Payment == "" || webhook.StillPayable {
+	w.noteWebhook(webhook.Topic)
+	if webhook.Kind == payment.WebhookOther || webhook.StillPayable {
 		w.stats.WebhooksIgnored.Add(1)
 		return nil
 	}
@@ -48,6 +49,29 @@ func (w *Worker) HandleWebhook(ctx context.Context, body []byte, signature strin
 	}
 	w.stats.WebhooksHandled.Add(1)
 	return nil
+}
+
+// The limits of Worker.ownEvents. An event's account can change only while it has no payment.
+const (
+	ownEventsMax     = 1 << 14
+	ownEventsKeepFor = time.Minute
+)
+
+// owns reports whether an event is paid to the worker's account.
+func (w *Worker) owns(ctx context.Context, ref holdfast.EventRef) (bool, error) {
+	if _, ok := w.ownEvents.Get(ref.ID); ok {
+		return true, nil
+	}
+	account, err := w.providerAccountID(ctx)
+	if err != nil {
+		return false, err
+	}
+	event, err := w.cfg.Client.Event(ctx, ref)
+	if rules := event.Spec.PaymentRules; err != nil || rules.Account != account || rules.Mode != w.mode {
+		return false, err
+	}
+	w.ownEvents.Set(ref.ID, struct{}{}, ownEventsKeepFor)
+	return true, nil
 }
 
 // findPaidOrderTimeout is short, because the lookup is optional and an unresponsive node must not delay a sale.

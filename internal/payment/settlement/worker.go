@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -28,6 +29,11 @@ type Config struct {
 	Provider   payment.Provider
 	Name       string             // process name, for logs; New appends a random suffix
 	RateLimits payment.RateLimits // the provider's limits for our account; default: an ordinary account at Stripe
+
+	// Organization and Account are set for an organization's own account. The worker then does not ask the provider for
+	// the account's id, and looks only at that organization's events when it reconciles.
+	Organization, Account string
+	Stats                 *Stats // counts for several workers; nil means the worker's own
 
 	// ConcurrentEffectsMax limits how many effects run at once. The payment provider and each of the Handlers get this
 	// limit separately. Zero means ConcurrentEffectsMaxDefault.
@@ -55,7 +61,7 @@ type EffectHandler func(ctx context.Context, e holdfast.Effect) error
 const (
 	ConcurrentEffectsMaxDefault = 64
 	ProviderCallTimeout         = 10 * time.Second // timeout of one call to the provider
-	// ReconcileEveryDefault is the default for Config.ReconcileEvery. Each run lists a week of the provider's payments.
+	// ReconcileEveryDefault is the default for Config.ReconcileEvery.
 	ReconcileEveryDefault = 10 * time.Minute
 
 	longPollWait        = 5 * time.Second  // how long a lease request waits at the leader if no effect is due
@@ -83,10 +89,17 @@ type Worker struct {
 	name     string               // Config.Name plus a random suffix
 	mode     holdfast.PaymentMode // test or live
 	services []externalService    // the payment provider, if there is one, and one for each handler
-	stats    Stats
+	stats    *Stats
+	books    books // the Client
 
 	configErrorLoggedAtUnix atomic.Int64 // when logConfigurationError last logged
-	reconciledDay           atomic.Int64 // of the last complete ReconcileAll, in days since 1970
+
+	ownEvents cache.Cache[holdfast.EventID, struct{}] // see owns
+
+	webhookTopics  atomic.Uint32 // see noteWebhook
+	webhookArrived chan struct{} // capacity 1
+	reconciles     atomic.Bool   // this worker is the one that reconciles the account
+	reconcileReads atomic.Int64  // calls to the provider for reconciliation
 
 	accountLock chan struct{}          // lets one goroutine at a time look up the account
 	accountID   atomic.Pointer[string] // id of the provider account; nil until it has been looked up
@@ -121,6 +134,13 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 	w := &Worker{cfg: cfg, log: cfg.Logger, accountLock: make(chan struct{}, 1),
 		name: cfg.Name[:min(len(cfg.Name), nameBytesMax)] + "/" + rand.Text()}
 	w.log = cmp.Or(w.log, slog.New(slog.DiscardHandler))
+	w.stats = cmp.Or(cfg.Stats, &Stats{})
+	w.books = cfg.Client
+	w.ownEvents.Max = ownEventsMax
+	w.webhookArrived = make(chan struct{}, 1)
+	if cfg.Account != "" {
+		w.accountID.Store(&cfg.Account)
+	}
 	w.services = w.splitByService()
 	w.limiter = newRateLimiter(cfg.Client, w.cachedAccountID, cfg.RateLimits)
 	w.executor = &Executor{
@@ -131,11 +151,12 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 		SendCommand:       w.sendCommand,
 		ProviderAccountID: w.providerAccountID,
 		ClusterIdentity:   w.ClusterIdentity,
+		Owns:              w.owns,
 		FindPaidOrder:     w.findPaidOrder,
 		Checks:            &SharedChecks{},
 		ReadsAreScarce:    w.limiter.readsAreScarce,
 		Now:               time.Now,
-		Stats:             &w.stats,
+		Stats:             w.stats,
 		Log:               w.log,
 	}
 	if cfg.Provider == nil {
@@ -204,7 +225,7 @@ func (w *Worker) providerAccountID(ctx context.Context) (string, error) {
 
 // awaitAccount keeps asking the payment provider for our account's id until it gets an answer or ctx ends.
 func (w *Worker) awaitAccount(ctx context.Context) {
-	for ctx.Err() == nil && w.cfg.Provider != nil {
+	for ctx.Err() == nil {
 		_, err := w.providerAccountID(ctx)
 		if err == nil {
 			return
@@ -236,6 +257,7 @@ func (w *Worker) Close() { w.limiter.Close() }
 type externalService struct {
 	workerName string // worker name sent in this service's lease requests
 	kinds      []holdfast.EffectKind
+	isProvider bool
 	slots      chan struct{} // semaphore that limits the effects running concurrently
 }
 
@@ -244,7 +266,7 @@ type externalService struct {
 func (w *Worker) splitByService() []externalService {
 	var all []externalService
 	if w.cfg.Provider != nil {
-		all = append(all, externalService{workerName: w.name, kinds: []holdfast.EffectKind{
+		all = append(all, externalService{workerName: w.name, isProvider: true, kinds: []holdfast.EffectKind{
 			holdfast.EffectCheckStatus, holdfast.EffectCapture, holdfast.EffectVoid, holdfast.EffectRefund}})
 	}
 	for _, kind := range slices.Sorted(maps.Keys(w.cfg.Handlers)) {
@@ -261,9 +283,14 @@ func (w *Worker) splitByService() []externalService {
 func (w *Worker) Run(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
-	w.awaitAccount(ctx)
-	if w.cfg.ReconcileEvery > 0 {
-		running.Go(func() { w.reconcilePeriodically(ctx) })
+	if w.cfg.Provider != nil {
+		running.Go(func() {
+			w.awaitAccount(ctx)
+			if w.cfg.ReconcileEvery > 0 {
+				running.Go(func() { w.reconcilePeriodically(ctx) })
+			}
+			w.shareActivity(ctx)
+		})
 	}
 	started := map[holdfast.ShardID]bool{}
 	for {
@@ -345,6 +372,11 @@ func (inFlight *inFlightEffects) remove(id holdfast.EffectID) {
 // runShard leases and executes one shard's effects for one external service, until ctx ends.
 func (w *Worker) runShard(ctx context.Context, shard holdfast.ShardID, service externalService) {
 	inFlight := &inFlightEffects{effects: map[holdfast.EffectID]bool{}, removed: make(chan struct{}, 1)}
+	for service.isProvider && w.cachedAccountID() == "" { // mails and webhooks do not wait for the provider
+		if !timing.Sleep(ctx, batchingPauseLong) {
+			return
+		}
+	}
 	var handlers sync.WaitGroup
 	defer w.releaseLeases(shard, service, inFlight)
 	defer handlers.Wait()

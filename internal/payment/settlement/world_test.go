@@ -111,7 +111,8 @@ func concert(change func(*eventspec.Spec)) eventspec.Spec {
 func (w *world) openBank(cfg sandbox.Config) {
 	w.t.Helper()
 	hook := payment.NewSecret("whsec_sandboxsandboxsandbox")
-	cfg.Endpoints = []sandbox.Endpoint{{URL: "http://frontend/webhooks", Secret: hook}}
+	thin := len(cfg.Endpoints) > 0 && cfg.Endpoints[0].Thin
+	cfg.Endpoints = []sandbox.Endpoint{{URL: "http://frontend/webhooks", Secret: hook, Thin: thin}}
 	cfg.Transport = hookTransport{w}
 	if cfg.ReadsPerSecond == 0 {
 		cfg.ReadsPerSecond = 100

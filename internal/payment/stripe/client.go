@@ -10,14 +10,16 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
 	api "github.com/stripe/stripe-go/v76"
-	"github.com/stripe/stripe-go/v76/account"
 	"github.com/stripe/stripe-go/v76/dispute"
+	"github.com/stripe/stripe-go/v76/form"
 	"github.com/stripe/stripe-go/v76/paymentintent"
 	"github.com/stripe/stripe-go/v76/refund"
 
@@ -60,7 +62,6 @@ type Client struct {
 	cfg      Config
 	mode     holdfast.PaymentMode
 	backend  *api.BackendImplementation
-	accounts account.Client
 	intents  paymentintent.Client
 	refunds  refund.Client
 	disputes dispute.Client
@@ -117,7 +118,7 @@ func New(cfg Config) (*Client, error) {
 	key := cfg.APIKey.Reveal()
 	return &Client{
 		cfg: cfg, mode: mode, backend: backend.(*api.BackendImplementation),
-		accounts: account.Client{B: backend, Key: key}, intents: paymentintent.Client{B: backend, Key: key},
+		intents: paymentintent.Client{B: backend, Key: key},
 		refunds: refund.Client{B: backend, Key: key}, disputes: dispute.Client{B: backend, Key: key},
 	}, nil
 }
@@ -132,14 +133,17 @@ type transport struct {
 func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	key, _ := t.keys()
 	r = r.Clone(r.Context())
-	r.Header.Set("Authorization", "Bearer "+key.Reveal())
+	if !strings.HasPrefix(r.Header.Get("Authorization"), "Bearer pk_") { // see PayAsBrowser
+		r.Header.Set("Authorization", "Bearer "+key.Reveal())
+	}
 	r.Header.Del("X-Stripe-Client-User-Agent")
 	return t.RoundTripper.RoundTrip(r)
 }
 
-// modeOf tells from an API key's prefix whether the key is for test or live payments.
+// modeOf tells from an API key's prefix whether the key is for test or live payments. Stripe's command line makes
+// keys with rkcs_.
 func modeOf(key payment.Secret) (holdfast.PaymentMode, error) {
-	for _, kind := range []string{"sk_", "rk_"} {
+	for _, kind := range []string{"sk_", "rk_", "rkcs_"} {
 		switch text := key.Reveal(); {
 		case strings.HasPrefix(text, kind+"test_"):
 			return holdfast.ModeTest, nil
@@ -189,13 +193,20 @@ func (c *Client) Mode() holdfast.PaymentMode { return c.mode }
 
 // Account returns the id of the account to which the key belongs.
 func (c *Client) Account(ctx context.Context) (string, error) {
-	params := &api.AccountParams{}
-	params.Context = ctx
-	got := &api.Account{}
-	if err := c.accounts.B.Call(http.MethodGet, "/v1/account", c.accounts.Key, params, got); err != nil {
-		return "", c.convertError(ctx, "account", err)
+	details, err := c.Details(ctx)
+	return details.ID, err
+}
+
+// call sends a request whose answer is not a list. The answer must embed api.APIResource.
+func (c *Client) call(ctx context.Context, op, method, path string, values url.Values, answer api.LastResponseSetter) error {
+	var encoded form.Values
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		encoded.Add(name, values.Get(name))
 	}
-	return got.ID, nil
+	if err := c.backend.CallRaw(method, path, c.intents.Key, &encoded, &api.Params{Context: ctx}, answer); err != nil {
+		return c.convertError(ctx, op, err)
+	}
+	return nil
 }
 
 func invalidError(op, message string) error {
@@ -211,10 +222,14 @@ func isReplay(r *api.APIResponse) bool {
 // checkRef returns an error if ref is not a payment's id. The id becomes part of a URL path, so this also prevents path
 // injection.
 func checkRef(op string, ref payment.Ref) error {
-	rest, ok := strings.CutPrefix(string(ref), "pi_")
-	if !ok || rest == "" || len(ref) > holdfast.PaymentRefBytesMax ||
-		strings.Trim(rest, "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_") != "" {
+	if rest, ok := strings.CutPrefix(string(ref), "pi_"); !ok || rest == "" || !isID(string(ref)) {
 		return invalidError(op, fmt.Sprintf("%.80q is not a payment id such as pi_3Mt", string(ref)))
 	}
 	return nil
+}
+
+// isID reports whether a text has the form of an object's id.
+func isID(text string) bool {
+	return text != "" && len(text) <= holdfast.PaymentRefBytesMax &&
+		strings.Trim(text, "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_") == ""
 }

@@ -58,6 +58,7 @@ func (c *Client) paymentOf(op string, intent *api.PaymentIntent) (payment.Paymen
 		Amount:        fromStripe(intent.Amount, intent.Currency),
 		CapturedMinor: fromStripe(intent.AmountReceived, intent.Currency).AmountMinor,
 		Created:       time.Unix(intent.Created, 0).UTC(),
+		Methods:       intent.PaymentMethodTypes,
 		ClientSecret:  payment.NewSecret(intent.ClientSecret),
 	}
 	if intent.CaptureMethod == api.PaymentIntentCaptureMethodManual {
@@ -68,7 +69,10 @@ func (c *Client) paymentOf(op string, intent *api.PaymentIntent) (payment.Paymen
 	}
 	// Object is empty if Stripe sent only the charge's id instead of the full charge.
 	if charge := intent.LatestCharge; charge != nil && charge.Object != "" {
-		p.RefundedMinor = fromStripe(charge.AmountRefunded, intent.Currency).AmountMinor
+		p.Disputed = charge.Disputed
+		if p.CapturedMinor > 0 { // in our version of the API, a voided authorisation counts as refunded
+			p.RefundedMinor = fromStripe(charge.AmountRefunded, intent.Currency).AmountMinor
+		}
 		if d := charge.PaymentMethodDetails; d != nil && d.Card != nil && d.Card.CaptureBefore > 0 {
 			p.CaptureBefore = time.Unix(d.Card.CaptureBefore, 0).UTC()
 		}
@@ -76,14 +80,38 @@ func (c *Client) paymentOf(op string, intent *api.PaymentIntent) (payment.Paymen
 	return p, nil
 }
 
+// disputePrevented is newer than stripe-go's list of states.
+const disputePrevented api.DisputeStatus = "prevented"
+
 var disputeStates = map[api.DisputeStatus]holdfast.DisputeState{
+	api.DisputeStatusWarningNeedsResponse: holdfast.DisputeInquiry,
+	api.DisputeStatusWarningUnderReview:   holdfast.DisputeInquiry,
+	api.DisputeStatusWarningClosed:        holdfast.DisputeClosed,
 	api.DisputeStatusNeedsResponse:        holdfast.DisputeOpened,
 	api.DisputeStatusUnderReview:          holdfast.DisputeOpened,
-	api.DisputeStatusWarningNeedsResponse: holdfast.DisputeOpened,
-	api.DisputeStatusWarningUnderReview:   holdfast.DisputeOpened,
 	api.DisputeStatusWon:                  holdfast.DisputeWon,
-	api.DisputeStatusWarningClosed:        holdfast.DisputeWon,
 	api.DisputeStatusLost:                 holdfast.DisputeLost,
+	disputePrevented:                      holdfast.DisputeClosed,
+}
+
+// disputeOf converts a dispute of the payment p. An unknown status counts as open.
+func disputeOf(stripeDispute *api.Dispute, p *payment.Payment) holdfast.Dispute {
+	d := holdfast.Dispute{
+		ID:          holdfast.DisputeIDOf(stripeDispute.ID),
+		State:       cmp.Or(disputeStates[stripeDispute.Status], holdfast.DisputeOpened),
+		AmountMinor: fromStripe(stripeDispute.Amount, stripeDispute.Currency).AmountMinor,
+	}
+	balance := int64(0)
+	for _, transaction := range stripeDispute.BalanceTransactions {
+		balance += transaction.Amount
+	}
+	// A card network prevents a dispute either by blocking it, or by paying the buyer out of the organizer's balance.
+	if stripeDispute.Status == disputePrevented && balance < 0 {
+		d.State = holdfast.DisputeLost
+	}
+	// Stripe also says "not refundable" if nothing is left to refund. That must not stop the refund that has caused it.
+	d.Refundable = d.State.IsUndecided() && (stripeDispute.IsChargeRefundable || p.RefundedMinor >= p.CapturedMinor)
+	return d
 }
 
 func refundOf(stripeRefund *api.Refund) payment.Refund {

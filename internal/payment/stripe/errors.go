@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -72,9 +73,16 @@ func (c *Client) classify(ctx context.Context, op string, err error) apiError {
 	case payment.WrongAccount:
 		// Replace Stripe's message, which quotes part of the API key.
 		e.Message = "Stripe does not accept the key for this request: check the key, its permissions and the account's settings"
+		if named := permissionInMessage.FindStringSubmatch(stripeErr.Msg); named != nil {
+			e.Permission = named[1]
+			e.Message = "the key lacks the permission " + e.Permission
+		}
 	}
 	return classified
 }
+
+// permissionInMessage finds the name of a missing permission, for which Stripe's errors have no field.
+var permissionInMessage = regexp.MustCompile(`'(?:rak_)?([a-z_]{1,60}_(?:read|write))'`)
 
 // cause returns the underlying network or context error, without the request's URL or the response body.
 func cause(ctx context.Context, err error) error {

@@ -13,9 +13,8 @@ import (
 )
 
 const (
-	pageSizeMax = 100    // Stripe's maximum page size
-	pagesMax    = 10_000 // limits one Find to a million payments
-	refundsMax  = 1_000  // refunds read per payment; Stripe allows far fewer
+	pageSizeMax = 100   // Stripe's maximum page size
+	refundsMax  = 1_000 // refunds read per payment; Stripe allows far fewer
 )
 
 // Fetch reads the payment's current state.
@@ -35,32 +34,51 @@ func (c *Client) fetch(ctx context.Context, op string, ref payment.Ref) (payment
 		return payment.Payment{}, c.convertError(ctx, op, err)
 	}
 	p, err := c.paymentOf(op, intent)
-	if err != nil || intent.LatestCharge == nil || !intent.LatestCharge.Disputed {
+	if err != nil || !p.Disputed {
 		return p, err
 	}
-	p.Dispute, err = c.fetchDispute(ctx, op, ref)
+	p.Disputes, err = c.fetchDisputes(ctx, op, &p)
 	return p, err
 }
 
-// fetchDispute returns the newest dispute of a payment.
-func (c *Client) fetchDispute(ctx context.Context, op string, ref payment.Ref) (payment.Dispute, error) {
-	params := &api.DisputeListParams{PaymentIntent: api.String(string(ref))}
+// fetchDisputes returns the disputes of a payment, oldest first.
+func (c *Client) fetchDisputes(ctx context.Context, op string, p *payment.Payment) (all []holdfast.Dispute, _ error) {
+	params := &api.DisputeListParams{PaymentIntent: api.String(string(p.Ref))}
 	params.Context = ctx
-	params.Limit = api.Int64(1)
+	params.Limit = api.Int64(pageSizeMax)
 	params.Single = true
 	list := c.disputes.List(params)
-	if !list.Next() {
-		if err := list.Err(); err != nil {
-			return payment.Dispute{}, c.convertError(ctx, op, err)
-		}
-		return payment.Dispute{}, nil
+	for list.Next() {
+		all = append(all, disputeOf(list.Dispute(), p))
 	}
-	d := list.Dispute()
-	state := disputeStates[d.Status]
-	if state == 0 {
-		state = holdfast.DisputeOpened // treat an unknown status as still open
+	if err := list.Err(); err != nil {
+		return nil, c.convertError(ctx, op, err)
 	}
-	return payment.Dispute{State: state, AmountMinor: fromStripe(d.Amount, d.Currency).AmountMinor}, nil
+	slices.Reverse(all)
+	return all, nil
+}
+
+// relatedPaths has the path of each type of object that a thin event can name instead of its payment.
+var relatedPaths = map[string]string{"charge": "/v1/charges/", "dispute": "/v1/disputes/", "refund": "/v1/refunds/"}
+
+// PaymentOf reads the object that a thin event names, and returns its payment.
+func (c *Client) PaymentOf(ctx context.Context, related payment.Related) (payment.Ref, error) {
+	const op = "fetch related object"
+	path := relatedPaths[related.Type]
+	if path == "" || !isID(related.ID) {
+		return "", invalidError(op, "this is no charge, dispute or refund")
+	}
+	var object struct {
+		api.APIResource
+		Intent expandableID `json:"payment_intent"`
+	}
+	if err := c.call(ctx, op, http.MethodGet, path+related.ID, nil, &object); err != nil {
+		return "", err
+	}
+	if checkRef(op, payment.Ref(object.Intent)) != nil {
+		return "", &payment.Error{Kind: payment.NotFound, Op: op, Message: "it belongs to no payment intent"}
+	}
+	return payment.Ref(object.Intent), nil
 }
 
 // List returns one page of the payments that were created in the period.
@@ -90,14 +108,9 @@ func (c *Client) list(
 	var page payment.Page
 	list := c.intents.List(params)
 	for list.Next() {
-		intent := list.PaymentIntent()
-		p, err := c.paymentOf(op, intent)
+		p, err := c.paymentOf(op, list.PaymentIntent())
 		if err != nil {
 			return payment.Page{}, err
-		}
-		if intent.LatestCharge != nil && intent.LatestCharge.Disputed {
-			// Stripe's list says only that a dispute exists, so report it as open. Fetch reads its actual state.
-			p.Dispute.State = holdfast.DisputeOpened
 		}
 		page.Payments = append(page.Payments, p)
 	}
@@ -110,37 +123,48 @@ func (c *Client) list(
 	return page, nil
 }
 
-// Find returns the payments that were created for the payment attempt identified by key. It scans every payment in the
-// period, because Stripe's list API cannot filter by metadata, and its search API lags behind recent changes.
-func (c *Client) Find(ctx context.Context, key payment.Key, period payment.TimeRange) ([]payment.Payment, error) {
-	return c.find(ctx, "find", key, period)
+// Find returns the payments that were created for the payment attempt identified by key. It takes two requests, however
+// many payments the account has: Stripe's search lags by a minute or more, so it also reads the newest page of the list.
+func (c *Client) Find(ctx context.Context, key payment.Key) ([]payment.Payment, error) {
+	return c.find(ctx, "find", key)
 }
 
-func (c *Client) find(
-	ctx context.Context, op string, key payment.Key, period payment.TimeRange,
-) ([]payment.Payment, error) {
-	if err := key.Check(); err != nil {
+func (c *Client) find(ctx context.Context, op string, key payment.Key) ([]payment.Payment, error) {
+	if err := key.Check(); err != nil { // so it has no quotation mark
 		return nil, err
 	}
-	var found []payment.Payment
-	var after payment.Cursor
-	for range pagesMax {
-		page, err := c.list(ctx, op, period, after)
+	now := c.cfg.Now()
+	newest, err := c.list(ctx, op, payment.TimeRange{From: now.Add(-searchLagMax), To: now.Add(365 * 24 * time.Hour)}, "")
+	if err != nil {
+		return nil, err
+	}
+	found := newest.Payments
+	params := &api.PaymentIntentSearchParams{}
+	params.Context = ctx
+	params.Query = "metadata['" + MetadataKey + "']:'" + key.String() + "'"
+	params.Limit = api.Int64(pageSizeMax)
+	params.Single = true
+	params.AddExpand("data.latest_charge")
+	results := c.intents.Search(params)
+	for results.Next() {
+		p, err := c.paymentOf(op, results.PaymentIntent())
 		if err != nil {
 			return nil, err
 		}
-		for _, p := range page.Payments {
-			if p.Key == key {
-				found = append(found, p)
-			}
-		}
-		if after = page.Next; after == "" {
-			slices.SortFunc(found, compareByProgress)
-			return found, nil
+		if !slices.ContainsFunc(found, func(listed payment.Payment) bool { return listed.Ref == p.Ref }) {
+			found = append(found, p)
 		}
 	}
-	return nil, invalidError(op, "the span contains more than a million payments: use a shorter one")
+	if err := results.Err(); err != nil {
+		return nil, c.convertError(ctx, op, err)
+	}
+	found = slices.DeleteFunc(found, func(p payment.Payment) bool { return p.Key != key })
+	slices.SortFunc(found, compareByProgress)
+	return found, nil
 }
+
+// searchLagMax is how far Stripe's search can be behind during an outage, and a margin for the clocks.
+const searchLagMax = 2 * time.Hour
 
 // Refunds returns the refunds of a payment, newest first.
 func (c *Client) Refunds(ctx context.Context, ref payment.Ref) ([]payment.Refund, error) {
@@ -176,18 +200,4 @@ func (c *Client) fetchRefund(ctx context.Context, op, ref string) (payment.Refun
 		return payment.Refund{}, c.convertError(ctx, op, err)
 	}
 	return refundOf(got), nil
-}
-
-// clockSkewMax is the largest expected difference between Stripe's clock and ours.
-const clockSkewMax = 10 * time.Minute
-
-// searchRange returns the period in which to search for a payment that was first requested at the given time. A time in
-// the future must have come from a wrong clock. In that case it returns the last 20 hours
-// (payment.IdempotencyKeyValidFor).
-func (c *Client) searchRange(since time.Time) payment.TimeRange {
-	now := c.cfg.Now()
-	if since.After(now.Add(clockSkewMax)) {
-		since = now.Add(-payment.IdempotencyKeyValidFor)
-	}
-	return payment.TimeRange{From: since.Add(-clockSkewMax), To: now.Add(clockSkewMax)}
 }

@@ -27,6 +27,7 @@ type intentAnswer struct {
 	Created          int64                          `json:"created"`
 	ClientSecret     string                         `json:"client_secret"`
 	Metadata         map[string]string              `json:"metadata"`
+	Methods          []string                       `json:"payment_method_types"`
 	LastPaymentError *api.Error                     `json:"last_payment_error"`
 	LatestCharge     chargeAnswer                   `json:"latest_charge"`
 }
@@ -80,7 +81,8 @@ func (c *Client) callIntent(method, path string, params api.ParamsContainer) (*a
 func (a *intentAnswer) intent() *api.PaymentIntent {
 	intent := &api.PaymentIntent{APIResource: a.APIResource, ID: a.ID, Livemode: a.Livemode, Status: a.Status,
 		CaptureMethod: a.CaptureMethod, Amount: a.Amount, AmountReceived: a.AmountReceived, Currency: a.Currency,
-		Created: a.Created, ClientSecret: a.ClientSecret, Metadata: a.Metadata, LastPaymentError: a.LastPaymentError}
+		Created: a.Created, ClientSecret: a.ClientSecret, Metadata: a.Metadata, LastPaymentError: a.LastPaymentError,
+		PaymentMethodTypes: a.Methods}
 	if charge := a.LatestCharge; charge.Object != "" {
 		card := &api.ChargePaymentMethodDetailsCard{CaptureBefore: charge.Details.Card.CaptureBefore}
 		intent.LatestCharge = &api.Charge{Object: charge.Object, AmountRefunded: charge.AmountRefunded,

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"hash/crc32"
 	"net/http"
+	"slices"
+	"strings"
 
 	api "github.com/stripe/stripe-go/v76"
 
@@ -29,6 +31,8 @@ type operation[T any] struct {
 	// checkDone looks at the current state at Stripe, to find out whether the request still has to be sent. done is
 	// true if the operation has already been executed, or if it is no longer possible; in the second case err says why.
 	checkDone func(ctx context.Context) (result T, done bool, err error)
+	// harmlessTwice says that after a server error, the request can be sent again with a new key and without checkDone.
+	harmlessTwice bool
 	// reload fetches from Stripe the current state of the payment or refund that the request created or changed.
 	reload func(ctx context.Context, made T) (T, error)
 }
@@ -65,6 +69,9 @@ func runOnce[T any](ctx context.Context, c *Client, checkFirst bool, op operatio
 		failure := c.classify(ctx, op.name, err)
 		if !failure.replayed && failure.Kind != payment.WrongState && failure.Kind != payment.IdempotencyConflict {
 			return none, failure.Error
+		}
+		if op.harmlessTwice && failure.Kind != payment.IdempotencyConflict {
+			continue
 		}
 		if result, done, err := op.checkDone(ctx); err != nil || done {
 			return result, err
@@ -110,25 +117,34 @@ func (c *Client) Create(ctx context.Context, request payment.CreateRequest) (pay
 	default:
 		return payment.Payment{}, invalidError(op, "the capture method is neither manual nor at once")
 	}
+	types := methods.Usable(request.Amount, request.CaptureMethod)
 	result, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(request.FirstSentAt, c.cfg.Now()),
 		operation[payment.Payment]{
 			name: op, idempotencyKey: request.Key.String(),
+			harmlessTwice: true, // no buyer has the client secret of a payment whose creation has failed
 			send: func(ctx context.Context, key string) (payment.Payment, bool, error) {
-				params := &api.PaymentIntentParams{
-					Amount:             toStripe(request.Amount),
-					Currency:           api.String(string(request.Amount.Currency)),
-					CaptureMethod:      api.String(string(captureMethod)),
-					PaymentMethodTypes: api.StringSlice(methods.Usable(request.Amount.Currency, request.CaptureMethod)),
+				create := func(key string, types []string) (payment.Payment, bool, error) {
+					params := &api.PaymentIntentParams{
+						Amount:             toStripe(request.Amount),
+						Currency:           api.String(string(request.Amount.Currency)),
+						CaptureMethod:      api.String(string(captureMethod)),
+						PaymentMethodTypes: api.StringSlice(types),
+					}
+					params.AddMetadata(MetadataKey, request.Key.String())
+					params.Context = ctx
+					params.IdempotencyKey = api.String(key)
+					return c.callAndConvert(op, func() (*api.PaymentIntent, error) {
+						return c.callIntent(http.MethodPost, "", params)
+					})
 				}
-				params.AddMetadata(MetadataKey, request.Key.String())
-				params.Context = ctx
-				params.IdempotencyKey = api.String(key)
-				return c.callAndConvert(op, func() (*api.PaymentIntent, error) {
-					return c.callIntent(http.MethodPost, "", params)
-				})
+				p, replayed, err := create(key, types)
+				if refusesMethod(err) && len(types) > 1 && slices.Contains(types, "card") {
+					return create(key+":card", []string{"card"})
+				}
+				return p, replayed, err
 			},
 			checkDone: func(ctx context.Context) (payment.Payment, bool, error) {
-				found, err := c.find(ctx, op, request.Key, c.searchRange(request.FirstSentAt))
+				found, err := c.find(ctx, op, request.Key)
 				if err != nil || len(found) == 0 {
 					return payment.Payment{}, false, err
 				}
@@ -147,6 +163,14 @@ func (c *Client) Create(ctx context.Context, request payment.CreateRequest) (pay
 		}
 	}
 	return result, err
+}
+
+// refusesMethod reports whether Stripe may have refused a new payment because of one of its methods: the account has not
+// activated it, or it has a limit that payment.Methods does not know. That must not keep buyers from paying by card.
+func refusesMethod(err error) bool {
+	e, ok := errors.AsType[*api.Error](err)
+	return ok && (strings.HasPrefix(e.Param, "payment_method_types") || e.Code == api.ErrorCodeAmountTooSmall ||
+		e.Code == api.ErrorCodeAmountTooLarge || e.Code == api.ErrorCodePaymentMethodUnactivated)
 }
 
 // callAndConvert runs call and converts the resulting payment intent to a Payment. The bool is true if Stripe had seen

@@ -67,17 +67,27 @@ func (c *Client) ParseWebhook(body []byte, signature string) (payment.WebhookEve
 		}
 	}
 	parsed := payment.WebhookEvent{ID: event.ID, Type: event.Type, Created: event.created()}
-	parsed.Kind, parsed.Payment, parsed.Key = event.subject()
+	event.fillSubject(&parsed)
 	switch strings.TrimPrefix(event.Type, "v1.") {
-	case "payment_intent.created",
-		"payment_intent.requires_action",
-		"payment_intent.processing",
-		"payment_intent.payment_failed",
-		"charge.pending",
+	case "payment_intent.created", "payment_intent.requires_action", "payment_intent.processing", "charge.pending",
 		"charge.failed":
 		parsed.StillPayable = true
-	case "payment_intent.amount_capturable_updated", "payment_intent.succeeded", "charge.succeeded", "charge.captured":
+	case "payment_intent.payment_failed":
+		parsed.StillPayable = true
+		parsed.Topic = payment.TopicDeclined
+	case "payment_intent.amount_capturable_updated":
 		parsed.Paid = true
+		parsed.Topic = payment.TopicPaid
+	case "payment_intent.succeeded", "charge.succeeded", "charge.captured":
+		parsed.Paid = true
+	case "payment_intent.canceled":
+		parsed.Topic = payment.TopicCancelled
+	}
+	switch parsed.Kind {
+	case payment.WebhookRefund:
+		parsed.Topic = payment.TopicRefund
+	case payment.WebhookDispute:
+		parsed.Topic = payment.TopicDispute
 	}
 	return parsed, nil
 }
@@ -131,36 +141,46 @@ func (r *expandableID) UnmarshalJSON(raw []byte) error {
 	return err
 }
 
-// subject returns the payment that the webhook is about, and the kind of change that it reports.
-func (e *webhookEvent) subject() (kind payment.WebhookEventKind, ref payment.Ref, key payment.Key) {
+// fillSubject sets the payment that the webhook is about, and the kind of change that it reports.
+func (e *webhookEvent) fillSubject(parsed *payment.WebhookEvent) {
 	var object struct {
 		ID       expandableID      `json:"id"`
 		Intent   expandableID      `json:"payment_intent"`
+		Captured *bool             `json:"captured"`
 		Metadata map[string]string `json:"metadata"`
 	}
 	eventType := strings.TrimPrefix(e.Type, "v1.")
-	if e.Related.Type == "payment_intent" {
+	if e.Related.ID != "" {
 		object.ID = expandableID(e.Related.ID)
 	} else if json.Unmarshal(e.Data.Object, &object) != nil {
-		return payment.WebhookOther, "", payment.Key{}
+		return
 	}
-	ref = payment.Ref(object.Intent)
+	ref := payment.Ref(object.Intent)
+	var kind payment.WebhookEventKind
 	switch {
 	case strings.HasPrefix(eventType, "payment_intent."):
 		kind = payment.WebhookPayment
 		ref = payment.Ref(object.ID)
 	case strings.HasPrefix(eventType, "charge.dispute."):
 		kind = payment.WebhookDispute
+	case eventType == "charge.refunded" && object.Captured != nil && !*object.Captured:
+		return // a voided authorisation, which has its own event
 	case eventType == "charge.refunded",
 		strings.HasPrefix(eventType, "charge.refund."),
 		strings.HasPrefix(eventType, "refund."):
 		kind = payment.WebhookRefund
 	case strings.HasPrefix(eventType, "charge."):
 		kind = payment.WebhookPayment
+	default:
+		return
 	}
-	if kind == payment.WebhookOther || checkRef("", ref) != nil {
-		return payment.WebhookOther, "", payment.Key{} // the event is not about a payment intent
+	switch {
+	case checkRef("", ref) == nil:
+		parsed.Kind = kind
+		parsed.Payment = ref
+		parsed.Key, _ = payment.ParseKey(object.Metadata[MetadataKey])
+	case relatedPaths[e.Related.Type] != "" && isID(e.Related.ID):
+		parsed.Kind = kind
+		parsed.Related = payment.Related{Type: e.Related.Type, ID: e.Related.ID}
 	}
-	key, _ = payment.ParseKey(object.Metadata[MetadataKey])
-	return kind, ref, key
 }

@@ -119,7 +119,8 @@ func TestStripeObjectsAreParsed(t *testing.T) {
 	}
 	charge := objectOf[chargeAnswer](t, "charge.refunded")
 	p, err := c.paymentOf("test",
-		(&intentAnswer{ID: "pi_1", Status: api.PaymentIntentStatusSucceeded, Currency: "eur", LatestCharge: *charge}).intent())
+		(&intentAnswer{ID: "pi_1", Status: api.PaymentIntentStatusSucceeded, Currency: "eur", AmountReceived: 12500,
+			LatestCharge: *charge}).intent())
 	if err != nil || p.RefundedMinor != 2500 || p.CaptureBefore.Unix() != 1712145000 {
 		t.Errorf("with its charge: %+v, %v", p, err)
 	}

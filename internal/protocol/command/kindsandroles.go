@@ -113,6 +113,8 @@ var table = [256]row{
 	69: define[AnswerInvitation]("answer_invitation", settlement, directory|audited),
 	84: define[PutWebhook]("put_webhook", owners, directory|audited),
 	59: define[RecordDelivery]("record_delivery", settlement, directory),
+	// An owner may not send this: only a frontend can know that the keys are those of the account that it names.
+	54: define[PutPaymentAccount]("put_payment_account", settlement, directory|audited),
 	52: define[NoteKeyUse]("note_key_use", settlement, directory),
 	53: define[EndSession]("end_session", settlement, directory),
 

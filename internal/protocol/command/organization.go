@@ -31,6 +31,8 @@ func OrganizationOf(c Command) string {
 		return c.Organization
 	case *PutWebhook:
 		return c.Organization
+	case *PutPaymentAccount:
+		return c.Account.Organization
 	case *RecordDelivery:
 		return c.Organization
 	}
@@ -168,4 +170,32 @@ func (c *RecordDelivery) Validate() error {
 		validText("result", d.Result, 0, holdfast.NameBytesMax),
 		inRange("tickets", len(d.Tickets), 0, 64),
 	)
+}
+
+// PutPaymentAccount adds an organization's own payment account, or replaces its keys and settings. Without a
+// publishable key it removes the account.
+type PutPaymentAccount struct {
+	Header  `cbor:"-"`
+	Account organization.PaymentAccount  `cbor:"1,keyasint,omitzero"`
+	Keys    organization.EncryptedSecret `cbor:"2,keyasint,omitempty" audit:"secret"`
+	// Author is the owner for whom a frontend sends the command, as in the audit log; empty for an operator.
+	Author string `cbor:"3,keyasint,omitzero" audit:"for"`
+}
+
+func (c *PutPaymentAccount) Validate() error {
+	a := &c.Account
+	err := cmp.Or(
+		validOrganization(a.Organization),
+		validText("account", a.ID, 1, holdfast.NameBytesMax),
+		inRange("mode", a.Mode, 0, holdfast.ModeLive),
+		validText("publishable_key", a.PublishableKey, 0, organization.PublishableKeyBytesMax),
+		inRange("methods", len(a.Methods), 0, organization.MethodsMax),
+		inRange("requests_per_second", a.RequestsPerSecond, 0, organization.RequestsPerSecondMax),
+		inRange("keys", len(c.Keys), 0, organization.EncryptedSecretBytesMax),
+		validText("author", c.Author, 0, 512),
+	)
+	for _, method := range a.Methods {
+		err = cmp.Or(err, validText("methods", method, 1, holdfast.NameBytesMax))
+	}
+	return err
 }

@@ -74,20 +74,20 @@ func (c *ReportUnmatchedPayment) Validate() error {
 		validText("payment", c.Payment, 1, holdfast.PaymentRefBytesMax))
 }
 
-// Dispute reports a chargeback of an order's payment. While the dispute is open, the tickets are suspended and cannot
-// be refunded. If the organizer loses the dispute, Amount is the money that the bank has taken back. The seats are not
-// put back on sale.
+// Dispute reports the state of one dispute of a payment. Reports may arrive in any order: one whose state does not follow
+// the recorded one changes nothing. docs/concepts/payments.md says what each state does.
 type Dispute struct {
 	Header  `cbor:"-"`
 	State   holdfast.DisputeState `cbor:"1,keyasint,omitzero"`
-	Amount  holdfast.Money        `cbor:"2,keyasint,omitzero"` // disputed or reversed amount
+	Amount  holdfast.Money        `cbor:"2,keyasint,omitzero"` // what the bank disputes or has taken
 	Payment string                `cbor:"3,keyasint,omitzero"`
-	// UnlessWon: refuse to open a dispute after one was won, because this report may be older than that one.
-	UnlessWon bool `cbor:"4,keyasint,omitzero"`
+	Dispute holdfast.DisputeID    `cbor:"4,keyasint,omitzero"`
+	// Refundable: the provider still refunds the payment while the dispute is undecided.
+	Refundable bool `cbor:"5,keyasint,omitzero"`
 }
 
 func (c *Dispute) Validate() error {
-	return cmp.Or(inRange("state", c.State, holdfast.DisputeOpened, holdfast.DisputeLost), validMoney(c.Amount),
+	return cmp.Or(inRange("state", c.State, holdfast.DisputeOpened, holdfast.DisputeClosed), validMoney(c.Amount),
 		validText("payment", c.Payment, 1, holdfast.PaymentRefBytesMax))
 }
 

@@ -119,12 +119,13 @@ var (
 var (
 	Payments = define[None, holdfast.EventPayments]("payments", trusted|role.Owner|role.Support|role.Auditor,
 		FromView|Paged)
-	Progress     = define[None, holdfast.RefundProgress]("progress", trusted|office, FromView)
-	Affected     = define[None, holdfast.Affected]("affected", role.Operator|role.Owner, FromView)
-	Messages     = define[None, []holdfast.Message]("messages", role.Operator|office&^role.Viewer, FromView)
-	Effects      = define[EffectsRequest, EffectPage]("effects", trusted, OfShard|FromView)
-	LeaseEffects = define[LeaseRequest, Lease]("lease_effects", trusted, OfShard|NeverStale)
-	GrantPermits = define[GrantRequest, Grant]("grant_permits", trusted, OfDirectory|NeverStale)
+	Progress      = define[None, holdfast.RefundProgress]("progress", trusted|office, FromView)
+	Affected      = define[None, holdfast.Affected]("affected", role.Operator|role.Owner, FromView)
+	Messages      = define[None, []holdfast.Message]("messages", role.Operator|office&^role.Viewer, FromView)
+	Effects       = define[EffectsRequest, EffectPage]("effects", trusted, OfShard|FromView)
+	LeaseEffects  = define[LeaseRequest, Lease]("lease_effects", trusted, OfShard|NeverStale)
+	GrantPermits  = define[GrantRequest, Grant]("grant_permits", trusted, OfDirectory|NeverStale)
+	ShareActivity = define[ActivityReport, Activity]("share_activity", trusted, OfDirectory|NeverStale)
 )
 
 // Administration.
@@ -153,6 +154,9 @@ var (
 	Profile     = define[ProfileRequest, organization.Public]("profile", anyone, OfDirectory)
 	Invitations = define[UsersRequest, []organization.Invitation]("invitations", trusted|role.Owner,
 		OfDirectory|NeverStale)
+	// PaymentAccounts lists the organizations' own accounts without their keys, and PaymentKeys with them.
+	PaymentAccounts = define[PaymentAccountsRequest, PaymentAccountList]("payment_accounts", programs|role.Owner, OfDirectory)
+	PaymentKeys     = define[PaymentAccountsRequest, PaymentAccountList]("payment_keys", trusted, OfDirectory|NeverStale)
 	// WebhookOwners lists the organizations that have a webhook.
 	WebhookOwners = define[None, []string]("webhook_owners", trusted, OfDirectory|NeverStale)
 	Webhooks      = define[WebhooksRequest, []organization.Endpoint]("webhooks", trusted|role.Owner, OfDirectory|NeverStale)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
 
 // This file has the requests and answers of the frontends' background workers. Except for Effects, they read and change
@@ -89,6 +90,43 @@ type Grant struct {
 	ValidFor          time.Duration
 	RetryAfter        time.Duration
 	PaymentsPerMinute uint32 // how many payments the cluster can begin within the limits
+}
+
+// ActivityReport tells the directory's leader what a worker has seen of a payment account. The leader keeps that only in
+// memory.
+type ActivityReport struct {
+	Account  string
+	Webhooks uint8 // the topics of the webhooks that have arrived since the last report: see payment.WebhookTopics
+	// Reconciler, unless it is empty, is the name of a worker that asks to be or stay the one that reconciles the account.
+	// With Resigns, it gives that up.
+	Reconciler string
+	Resigns    bool
+}
+
+// Validate limits the names.
+func (q *ActivityReport) Validate() error {
+	if len(q.Account) > holdfast.NameBytesMax || len(q.Reconciler) > 256 {
+		return invalid("Account", "the name of the account or of the worker is too long")
+	}
+	return nil
+}
+
+// Activity is what all workers have reported of a payment account.
+type Activity struct {
+	// WebhookAges has the time since the last webhook of each topic, by the number of its bit; negative means never.
+	WebhookAges []time.Duration
+	Reconciles  bool // the worker that has asked is the one that reconciles the account
+}
+
+// PaymentAccountsRequest selects the accounts of one organization or, if that is empty, all that the caller may see.
+type PaymentAccountsRequest struct{ Organization string }
+
+// PaymentAccountList answers a PaymentAccountsRequest.
+type PaymentAccountList struct {
+	Own []organization.StoredAccount // by organization, the newest first
+	// Usable has the ids of the accounts that the requested organization's events may name: its own, and then those that an
+	// operator has granted.
+	Usable []string
 }
 
 // LatencyReport is what one frontend measured for one event in the last second.

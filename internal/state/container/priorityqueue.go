@@ -14,9 +14,10 @@ type PriorityQueue struct {
 	Steps uint64 // nodes visited so far; tests use it to check the cost of operations
 }
 
-// Priority orders slots: by Class, then by At, then by ID, which is unique.
+// Priority orders slots: by Group, then by Class, then by At, then by ID, which is unique.
 type Priority struct {
 	At, ID uint64
+	Group  uint32
 	Class  uint8
 }
 
@@ -27,6 +28,9 @@ type treapNode struct {
 
 // Before reports whether a sorts before b.
 func (a Priority) Before(b Priority) bool {
+	if a.Group != b.Group {
+		return a.Group < b.Group
+	}
 	if a.Class != b.Class {
 		return a.Class < b.Class
 	}
@@ -115,17 +119,19 @@ func (q *PriorityQueue) join(before, after uint32) uint32 {
 }
 
 // All yields the slots in order until yield returns false.
-func (q *PriorityQueue) All(yield func(slot uint32) bool) { q.walk(q.root, 0, yield) }
+func (q *PriorityQueue) All(yield func(slot uint32) bool) { q.walk(q.root, Priority{}, yield) }
 
-// From is like All, but skips the items whose class is below the given one, without visiting them.
-func (q *PriorityQueue) From(class uint8, yield func(slot uint32) bool) { q.walk(q.root, class, yield) }
+// From is like All, but skips the items that sort before the given priority, without visiting them.
+func (q *PriorityQueue) From(first Priority, yield func(slot uint32) bool) {
+	q.walk(q.root, first, yield)
+}
 
-func (q *PriorityQueue) walk(tree uint32, from uint8, yield func(uint32) bool) bool {
+func (q *PriorityQueue) walk(tree uint32, from Priority, yield func(uint32) bool) bool {
 	if tree == 0 {
 		return true
 	}
 	n := q.nodes.At(tree)
-	if n.priority.Class < from {
+	if n.priority.Before(from) {
 		return q.walk(n.right, from, yield)
 	}
 	return q.walk(n.left, from, yield) && yield(tree) && q.walk(n.right, from, yield)

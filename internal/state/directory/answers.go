@@ -83,6 +83,16 @@ var answers = query.Table(
 			return found, nil
 		}),
 
+	query.Answer(query.PaymentAccounts,
+		func(m *Machine, c *query.Call, q query.PaymentAccountsRequest) (query.PaymentAccountList, error) {
+			return m.paymentAccounts(c, q, false), nil
+		}),
+
+	query.Answer(query.PaymentKeys,
+		func(m *Machine, c *query.Call, q query.PaymentAccountsRequest) (query.PaymentAccountList, error) {
+			return m.paymentAccounts(c, q, true), nil
+		}),
+
 	query.Answer(query.WebhookOwners, func(m *Machine, _ *query.Call, _ query.None) (names []string, _ error) {
 		for _, name := range m.OrganizationNames() {
 			if len(m.recordsOf(name).Endpoints) > 0 {

@@ -185,6 +185,8 @@ func (m *Machine) execute(cmd []byte, author string) command.Result {
 		return command.Result{Outcome: m.answerInvitation(c)}
 	case *command.PutWebhook:
 		return command.Result{Outcome: m.putWebhook(c, author)}
+	case *command.PutPaymentAccount:
+		return command.Result{Outcome: m.putPaymentAccount(c)}
 	case *command.RecordDelivery:
 		return command.Result{Outcome: m.recordDelivery(c)}
 	case *command.PutOrganization:

@@ -18,9 +18,10 @@ const AllRecordsBytesMax = 256 << 20
 
 // records belong to one organization. Views and answers share them, so a change copies whatever it touches.
 type records struct {
-	Public      organization.Public       `cbor:"1,keyasint"`
-	Invitations []organization.Invitation `cbor:"2,keyasint,omitempty"` // sorted by address
-	Endpoints   []organization.Endpoint   `cbor:"3,keyasint,omitempty"` // oldest first
+	Public      organization.Public          `cbor:"1,keyasint"`
+	Invitations []organization.Invitation    `cbor:"2,keyasint,omitempty"` // sorted by address
+	Endpoints   []organization.Endpoint      `cbor:"3,keyasint,omitempty"` // oldest first
+	Accounts    []organization.StoredAccount `cbor:"4,keyasint,omitempty"` // newest first
 
 	bytes int // the result of size
 }
@@ -28,7 +29,7 @@ type records struct {
 // size is more than the encoded records take, even when every webhook has all its deliveries.
 func (r *records) size() int {
 	return 16<<10 + len(r.Public.Logo) + translationBytes(r.Public.Translations) + len(r.Invitations)<<10 +
-		len(r.Endpoints)*(8<<10+organization.DeliveriesMax*640)
+		len(r.Endpoints)*(8<<10+organization.DeliveriesMax*640) + len(r.Accounts)*(4<<10)
 }
 
 func translationBytes(all []organization.Translation) (n int) {
@@ -241,6 +242,13 @@ func (m *Machine) checkRecords(broken func(rule, format string, args ...any)) {
 			fits = fits && len(e.Deliveries) <= organization.DeliveriesMax
 			if !m.isOwnerOrProgram(e.Maker) {
 				broken(ruleRecords, "the webhook %s of %q has outlived its maker %s", e.Webhook.ID, name, e.Maker)
+			}
+		}
+		fits = fits && len(r.Accounts) <= holdfast.PaymentAccountsMax
+		for _, a := range r.Accounts {
+			err = cmp.Or(err, (&command.PutPaymentAccount{Account: a.Account, Keys: a.Keys}).Validate())
+			if owner, _ := m.findPaymentAccount(a.Account.ID); owner != name || a.Account.Organization != name {
+				broken(ruleRecords, "%q has the payment account %s of %q", name, a.Account.ID, owner)
 			}
 		}
 		if err != nil || !fits {

@@ -1,5 +1,5 @@
 // Package organization has what an organization's owners set for all of its events: its profile, translations,
-// invitations and webhooks. The directory stores these records, and commands and reads carry them.
+// invitations, webhooks and payment accounts. The directory stores these records, and commands and reads carry them.
 //
 // The directory checks only sizes and characters. Code that uses a colour, an address or a logo must not trust its form.
 package organization
@@ -154,7 +154,7 @@ func (w *Webhook) Wants(topic holdfast.NotificationReason) bool {
 type EncryptedSecret []byte
 
 // EncryptedSecretBytesMax limits an EncryptedSecret.
-const EncryptedSecretBytesMax = 512
+const EncryptedSecretBytesMax = 1024
 
 // Endpoint is a stored webhook.
 type Endpoint struct {
@@ -183,6 +183,34 @@ type Delivery struct {
 	Result    string `cbor:"11,keyasint,omitzero"` // an HTTP status, or a word such as timeout
 	Tries     uint32 `cbor:"12,keyasint,omitzero"` // counted by the directory
 }
+
+// PaymentAccount is an organization's own account at the payment provider.
+type PaymentAccount struct {
+	Organization   string               `cbor:"1,keyasint,omitzero"`
+	ID             string               `cbor:"2,keyasint,omitzero" audit:"account"` // the provider's, such as acct_1abc
+	Mode           holdfast.PaymentMode `cbor:"3,keyasint,omitzero"`
+	PublishableKey string               `cbor:"4,keyasint,omitzero"`
+	Methods        []string             `cbor:"5,keyasint,omitempty"` // see payment.Methods
+	// RequestsPerSecond is the account's rate limit for all requests; 0 means that of an ordinary account.
+	RequestsPerSecond uint32 `cbor:"6,keyasint,omitzero"`
+	FromSettings      bool   `cbor:"7,keyasint,omitzero"` // the operator's settings have it, so no owner can change it
+}
+
+// StoredAccount is a payment account as the directory has it.
+type StoredAccount struct {
+	Account PaymentAccount  `cbor:"1,keyasint,omitzero"`
+	Keys    EncryptedSecret `cbor:"2,keyasint,omitempty"` // the secret key and the secrets of webhooks
+	Version uint64          `cbor:"3,keyasint,omitzero"`  // the directory's log index of its last change
+}
+
+// Limits of payment accounts. An organization has at most holdfast.PaymentAccountsMax.
+const (
+	// AllPaymentAccountsMax is for all organizations together, because each settlement frontend has a worker for each.
+	AllPaymentAccountsMax  = 200
+	PublishableKeyBytesMax = 255
+	MethodsMax             = 32
+	RequestsPerSecondMax   = 10_000
+)
 
 // Limits for one organization.
 const (

@@ -116,10 +116,20 @@ func TestStripeLeavesAFrameForTheBank(t *testing.T) {
 	})
 	frame.beforeEveryPage("install the stand-in for Stripe.js", stripeStub)
 	frame.reserveInFrame(shop)
-	frame.eval("choose iDEAL", `window.choose({ value: { type: 'ideal' } })`)
+	frame.eval("choose iDEAL", `window.field.change({ value: { type: 'ideal' } })`)
 	frame.payInFrame()
 	site.attach("page", shop.URL).until("the payment waits in the tab", `document.querySelector('#pay-again')`)
 	if eval[bool](frame, `Boolean(window.confirming)`) {
 		t.Error("the frame has confirmed the payment itself")
 	}
+}
+
+// A wallet opens a dialog of the browser, and so is confirmed in the frame.
+func TestWalletIsConfirmedInAFrame(t *testing.T) {
+	shop, _, frame := embeddedShop(t, func(p *checkout.ProviderInfo) { p.Name = "stripe" })
+	frame.beforeEveryPage("install the stand-in for Stripe.js", stripeStub)
+	frame.reserveInFrame(shop)
+	frame.eval("choose Google Pay", `window.field.change({ value: { type: 'google_pay' } })`)
+	frame.payInFrame()
+	frame.until("the frame confirms the payment", `window.confirming && document.querySelector('#new-tab').hidden`)
 }

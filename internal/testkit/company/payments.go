@@ -68,7 +68,8 @@ func (b *builder) dispute(ctx context.Context, e *Event, o *Order, state holdfas
 		return err
 	}
 	return b.Frontend.ReportDispute(ctx,
-		client.DisputeRequest{Event: e.EventRef, Payment: o.payment, State: state, Amount: o.amount})
+		client.DisputeRequest{Event: e.EventRef, Payment: o.payment, Dispute: sandbox.FirstDispute(o.payment),
+			State: state, Amount: o.amount})
 }
 
 // settle reports the results of all pending effects, and of those that follow from them.

@@ -435,6 +435,7 @@ func (tr *trial) tryRoutes(own *tenant) {
 			"webhook":  {"wh_" + objectsOf.spec.Organization},
 			"delivery": {"msg_" + objectsOf.spec.Name},
 			"scan":     {holdfast.ScanID{1}.String()},
+			"account":  {"acct_" + objectsOf.spec.Organization},
 			"action":   {"look"},
 			"step":     {"details"},
 			"number":   {"1"},

@@ -56,8 +56,10 @@ func directedRun(t *dice, reached reachedPairs) {
 
 	// A full ledger takes no more refunds without tickets.
 	send(1, ok, &command.Dispute{State: holdfast.DisputeWon, Amount: price, Payment: "pi_1"})
-	send(1, holdfast.DisputeAlreadyWon,
-		&command.Dispute{State: holdfast.DisputeOpened, Amount: price, Payment: "pi_1", UnlessWon: true})
+	for id := range holdfast.DisputeID(holdfast.DisputesMax) { // the first is a late report of the one that was won
+		send(1, ok, &command.Dispute{Dispute: id, State: holdfast.DisputeClosed, Amount: price, Payment: "pi_1"})
+	}
+	send(1, holdfast.DisputesFull, &command.Dispute{Dispute: 9, State: holdfast.DisputeOpened, Amount: price, Payment: "pi_1"})
 	paid := d.model.paymentByRef("pi_1")
 	cent := d.events[0].money(1)
 	oneMore := func() command.Command {

@@ -230,8 +230,11 @@ func (d *driver) reportUnmatchedPayment(t *dice, h command.Header, e *modelEvent
 func (d *driver) dispute(t *dice, h command.Header, e *modelEvent) command.Command {
 	p := d.paymentOf(t, e, isCaptured)
 	return &command.Dispute{Header: h, Payment: d.drawRef(t, p),
-		State:  one(t, "state", holdfast.DisputeOpened, holdfast.DisputeWon, holdfast.DisputeWon, holdfast.DisputeLost),
-		Amount: drawAmount(t, e.money(p.ledger.Captured/one[int64](t, "part", 1, 1, 3)))}
+		Dispute: one[holdfast.DisputeID](t, "dispute", 1, 1, 1, 1, 2, 2, 3, 4),
+		State: one(t, "state", holdfast.DisputeInquiry, holdfast.DisputeOpened, holdfast.DisputeOpened, holdfast.DisputeClosed,
+			holdfast.DisputeLost, holdfast.DisputeLost, holdfast.DisputeWon, holdfast.DisputeWon),
+		Refundable: often(t, "refundable", 1, 3),
+		Amount:     drawAmount(t, e.money(p.ledger.Captured*one[int64](t, "percent", 100, 100, 33, 108)/100))}
 }
 
 func (d *driver) reportRefunds(t *dice, h command.Header, e *modelEvent) command.Command {

@@ -199,12 +199,37 @@ func (d *driver) observeOutbox(t *dice, m *fsm.Machine) {
 		must(t, "effect", effects[i], effectView(all[i]))
 	}
 	must(t, "effects", len(effects), len(all))
-	var due []holdfast.EffectID
-	m.DueEffects(1<<30, func(x holdfast.Effect) bool {
-		due = append(due, x.ID)
-		return true
-	})
-	must(t, "due effects", due, d.model.dueEffects())
+	due := d.model.dueEffects()
+	wantDue := func(list func(visit func(holdfast.Effect) bool), belongs func(*modelEffect) bool) {
+		var got, want []holdfast.EffectID
+		list(func(x holdfast.Effect) bool {
+			got = append(got, x.ID)
+			return true
+		})
+		for _, x := range filter(due, belongs) {
+			want = append(want, x.id)
+		}
+		must(t, "due effects", got, want)
+	}
+	for _, kind := range []holdfast.EffectKind{holdfast.EffectReceipt, holdfast.EffectNotify} {
+		wantDue(func(visit func(holdfast.Effect) bool) { m.DueMessages(kind, 1<<30, visit) },
+			func(x *modelEffect) bool { return x.kind == kind })
+	}
+	accountOf := func(x *modelEffect) (a holdfast.PaymentAccount) {
+		if x.payment != nil {
+			rules := x.payment.event.spec.PaymentRules
+			a = holdfast.PaymentAccount{Name: rules.Account, Mode: rules.Mode}
+		}
+		return a
+	}
+	checked := map[holdfast.PaymentAccount]bool{{}: true}
+	for _, x := range all {
+		if a := accountOf(x); !checked[a] {
+			checked[a] = true
+			wantDue(func(visit func(holdfast.Effect) bool) { m.DuePayments(a, 1<<30, visit) },
+				func(x *modelEffect) bool { return accountOf(x) == a })
+		}
+	}
 }
 
 // checkNumbers checks that a client can compute the correct seat indexes from the event's description and the list of

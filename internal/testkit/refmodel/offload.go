@@ -50,7 +50,7 @@ func (e *modelEvent) isFinished() bool {
 // goesOn reports whether an event is not finished, or has pending work.
 func (m *model) goesOn(e *modelEvent) bool {
 	waits := func(h *modelHold) bool { return h.order == nil || h.deadline != 0 }
-	disputed := func(p *modelPayment) bool { return p.dispute == holdfast.DisputeOpened }
+	disputed := func(p *modelPayment) bool { return p.anyDispute(holdfast.DisputeInquiry, holdfast.DisputeOpened) }
 	hasBuyersToTell := false
 	for _, orders := range e.toTell {
 		hasBuyersToTell = hasBuyersToTell || orders > 0

@@ -64,7 +64,7 @@ func (h *modelHold) statusOf(t *modelTicket) holdfast.TicketStatus {
 		return holdfast.TicketEventCancelled
 	case h.awaitsResale(t):
 		return holdfast.TicketReturned
-	case o.payment.isDisputed(), o.payment.isChargedBack():
+	case o.payment.suspends():
 		return holdfast.TicketDisputed
 	case o.state == holdfast.OrderUnpaid || o.state == holdfast.OrderCancelled:
 		return holdfast.TicketUnpaid
@@ -236,7 +236,7 @@ func (m *model) mailOrder(e *modelEvent, c *command.MailOrder) holdfast.Outcome 
 		reason = holdfast.NotificationEventCancelled
 	case o.payment.isChargedBack():
 		reason = holdfast.NotificationDisputeLost
-	case h.payer().order.payment.isDisputed(), h.payer().order.payment.isChargedBack():
+	case h.payer().order.payment.suspends():
 		reason = holdfast.NotificationDisputed
 	case o.state == holdfast.OrderPaid && o.invoiceDue() > 0:
 		reason = holdfast.NotificationInvoiced

@@ -47,7 +47,7 @@ var possibleOutcomes = map[string]string{
 	"sell": ofHold + `hold_in_payment hold_already_sold attempt_stale amount_mismatch payment_reused payment_required
 		attempt_over promo_unknown promo_used_up payment_account_mismatch invoice_refused`,
 	"report_unmatched_payment": ofEvent + "amount_mismatch payment_reused payment_account_mismatch payment_in_use",
-	"dispute":                  ofEvent + "amount_mismatch payment_unknown order_not_paid dispute_already_won",
+	"dispute":                  ofEvent + "amount_mismatch payment_unknown order_not_paid disputes_full",
 	"report_refunds":           ofEvent + "amount_mismatch payment_unknown order_not_paid refund_pending ledger_full",
 
 	"ack_effect":        ofEvent + "amount_mismatch payment_reused payment_unknown effect_unknown",

@@ -20,7 +20,7 @@ type modelPayment struct {
 	ref       string // the provider's id, once it is known
 	state     holdfast.PaymentState
 	capture   holdfast.CaptureMethod
-	dispute   holdfast.DisputeState
+	disputes  []*modelDispute
 	epoch     holdfast.RestoreEpoch
 
 	total  int64

@@ -183,11 +183,31 @@ func (m *model) noteManualRefund(o *modelOrder, amount int64, reference string, 
 		holdfast.ManualRefund{At: holdfast.WallTime(m.wallMs), AmountMinor: amount, Reference: reference, Way: way})
 }
 
-// isDisputed reports whether a dispute is open. p may be nil.
-func (p *modelPayment) isDisputed() bool { return p != nil && p.dispute == holdfast.DisputeOpened }
+// modelDispute is one dispute of a payment.
+type modelDispute struct {
+	holdfast.Dispute
+	credit int64 // what its chargeback has taken from the value of the order's tickets
+}
+
+// anyDispute reports whether one of the payment's disputes is in one of the states. p may be nil.
+func (p *modelPayment) anyDispute(states ...holdfast.DisputeState) bool {
+	return p != nil && slices.ContainsFunc(p.disputes, func(d *modelDispute) bool { return slices.Contains(states, d.State) })
+}
+
+// suspends reports whether the payment's tickets are suspended. p may be nil.
+func (p *modelPayment) suspends() bool {
+	return p.anyDispute(holdfast.DisputeOpened, holdfast.DisputeLost)
+}
+
+// isDisputed reports whether the provider refuses refunds until a dispute is decided. p may be nil.
+func (p *modelPayment) isDisputed() bool {
+	return p != nil && slices.ContainsFunc(p.disputes, func(d *modelDispute) bool {
+		return (d.State == holdfast.DisputeOpened || d.State == holdfast.DisputeInquiry) && !d.Refundable
+	})
+}
 
 // isChargedBack reports whether a dispute was lost. p may be nil.
-func (p *modelPayment) isChargedBack() bool { return p != nil && p.dispute == holdfast.DisputeLost }
+func (p *modelPayment) isChargedBack() bool { return p.anyDispute(holdfast.DisputeLost) }
 
 func (p *modelPayment) refundedByProvider() int64 {
 	return p.ledger.Refunded - p.ledger.ManuallyRefunded
@@ -223,9 +243,14 @@ func (m *model) payOut(p *modelPayment) {
 	}
 }
 
-// refundEnded starts the payment's next refund. Money without an order is returned when nothing of it is owed.
+// refundEnded starts the payment's next refund.
 func (m *model) refundEnded(p *modelPayment) {
 	m.payOut(p)
+	m.closeIfReturned(p)
+}
+
+// closeIfReturned ends a payment without an order when nothing of it is owed.
+func (m *model) closeIfReturned(p *modelPayment) {
 	if p.order == nil && p.ledger.Owed == 0 && p.state == holdfast.PaymentCaptured {
 		p.state = holdfast.PaymentReturned
 		p.endedMs = m.wallMs
@@ -242,12 +267,13 @@ func (m *model) settleByChargeback(p *modelPayment, x *modelEffect) {
 	}
 }
 
-// deduct accounts for money that went back to the buyer without the shard's request.
-func (m *model) deduct(p *modelPayment, kind holdfast.LedgerEntryKind, amount int64) {
+// deduct accounts for money that went back to the buyer without the shard's request. It returns what the order's
+// tickets have lost in value.
+func (m *model) deduct(p *modelPayment, kind holdfast.LedgerEntryKind, amount int64) (credit int64) {
 	rest := amount
 	if p.order != nil {
 		o := p.order.order
-		credit := min(amount, o.remaining)
+		credit = min(amount, o.remaining)
 		o.remaining = o.remaining - credit
 		rest = o.takeKept(amount - credit)
 	}
@@ -255,15 +281,18 @@ func (m *model) deduct(p *modelPayment, kind holdfast.LedgerEntryKind, amount in
 	p.ledger.Owed -= notSent
 	p.ledger.ChargebackLoss += rest - notSent
 	m.bookFor(p, kind, amount)
+	m.closeIfReturned(p)
+	return credit
 }
 
-// reportedOn returns the event's payment that the provider reports a sum about, or the reason for a refusal.
-func (m *model) reportedOn(e *modelEvent, ref string, sum holdfast.Money) (*modelPayment, holdfast.Outcome) {
+// reportedOn returns the event's payment that the provider reports a sum about, or the reason for a refusal. The sum may
+// be up to some times the payment.
+func (m *model) reportedOn(e *modelEvent, ref string, sum holdfast.Money, times int64) (*modelPayment, holdfast.Outcome) {
 	p := m.paymentByRef(ref)
 	switch {
 	case p == nil || p.event != e:
 		return nil, holdfast.PaymentUnknown
-	case sum.Currency != e.spec.Currency || sum.AmountMinor > p.ledger.Captured+p.capturing():
+	case sum.Currency != e.spec.Currency || sum.AmountMinor > times*(p.ledger.Captured+p.capturing()):
 		return p, holdfast.AmountMismatch
 	case !p.hasMoney():
 		return p, holdfast.OrderNotPaid
@@ -279,48 +308,107 @@ func (p *modelPayment) capturing() int64 {
 	return 0
 }
 
+// disputeSteps has the states of a dispute, in the only order in which it can have them.
+var disputeSteps = []holdfast.DisputeState{0, holdfast.DisputeInquiry, holdfast.DisputeOpened, holdfast.DisputeClosed,
+	holdfast.DisputeLost, holdfast.DisputeWon}
+
 func (m *model) dispute(e *modelEvent, c *command.Dispute) holdfast.Outcome {
-	p, outcome := m.reportedOn(e, c.Payment, c.Amount)
-	if outcome != holdfast.OK || p.dispute == holdfast.DisputeLost || p.dispute == c.State {
+	p, outcome := m.reportedOn(e, c.Payment, c.Amount, 10)
+	if outcome != holdfast.OK {
 		return outcome
 	}
-	if p.dispute == holdfast.DisputeWon && c.State == holdfast.DisputeOpened && c.UnlessWon {
-		return holdfast.DisputeAlreadyWon
+	at := slices.IndexFunc(p.disputes, func(d *modelDispute) bool { return d.ID == c.Dispute })
+	if at < 0 && len(p.disputes) == 3 {
+		return holdfast.DisputesFull
+	} else if at < 0 {
+		at = len(p.disputes)
+		p.disputes = append(p.disputes, &modelDispute{})
 	}
-	p.dispute = c.State
+	d := p.disputes[at]
+	was := *d
+	isUndecided := c.State == holdfast.DisputeInquiry || c.State == holdfast.DisputeOpened
+	steps := slices.Index(disputeSteps, c.State) - slices.Index(disputeSteps, was.State)
+	if steps < 0 || steps == 0 && !isUndecided {
+		return holdfast.OK
+	}
+	refundsWaited := p.isDisputed()
+	wasSuspended := p.suspends()
+	d.Dispute = holdfast.Dispute{ID: c.Dispute, State: c.State, AmountMinor: c.Amount.AmountMinor, Refundable: c.Refundable && isUndecided}
 	if p.current != nil && p.isDisputed() {
 		m.deadLetter(p.current)
-	} else if p.current != nil {
+	} else if p.current != nil && (refundsWaited || c.State == holdfast.DisputeLost) {
 		m.revive(p.current)
 	}
-	amount := c.Amount.AmountMinor
-	switch c.State {
-	case holdfast.DisputeOpened:
-		m.bookFor(p, holdfast.LedgerDisputeOpened, amount)
-	case holdfast.DisputeWon:
-		m.bookFor(p, holdfast.LedgerDisputeWon, amount)
-	case holdfast.DisputeLost:
-		p.ledger.ChargedBack += amount
-		m.deduct(p, holdfast.LedgerChargeback, amount)
-	}
-	if p.order != nil {
-		message := modelEffect{reason: map[holdfast.DisputeState]holdfast.NotificationReason{
-			holdfast.DisputeOpened: holdfast.NotificationDisputed,
-			holdfast.DisputeWon:    holdfast.NotificationDisputeWon,
-			holdfast.DisputeLost:   holdfast.NotificationDisputeLost,
-		}[c.State]}
-		m.notify(p.order, message)
-		for _, move := range p.order.order.moves {
-			m.callWebhook(move.to, message)
-			m.tellHolders(move.to, move.to.order.tickets, message.reason)
+	switch {
+	case steps == 0:
+	case c.State == holdfast.DisputeInquiry:
+		m.bookFor(p, holdfast.LedgerDisputeInquiry, d.AmountMinor)
+		m.tellOfDispute(p, holdfast.NotificationInquiry, false)
+	case c.State == holdfast.DisputeOpened:
+		m.bookFor(p, holdfast.LedgerDisputeOpened, d.AmountMinor)
+		m.tellOfDispute(p, holdfast.NotificationDisputed, true)
+	case c.State == holdfast.DisputeLost:
+		p.ledger.ChargedBack += d.AmountMinor
+		d.credit = m.deduct(p, holdfast.LedgerChargeback, d.AmountMinor)
+		m.tellOfDispute(p, holdfast.NotificationDisputeLost, true)
+	default:
+		if was.State == holdfast.DisputeLost {
+			m.reverseChargeback(p, was)
+		} else {
+			m.bookFor(p, holdfast.LedgerDisputeWon, d.AmountMinor)
+		}
+		m.tellOfDispute(p, holdfast.NotificationDisputeWon, wasSuspended && !p.suspends())
+		if p.suspends() {
+			m.tellOfDispute(p, holdfast.NotificationDisputed, false)
 		}
 	}
 	m.payOut(p)
 	return holdfast.OK
 }
 
+// reverseChargeback gives the money of a lost dispute to the tickets that are left, then to the organizer as far as it was
+// a loss, and the rest to the buyer.
+func (m *model) reverseChargeback(p *modelPayment, lost modelDispute) {
+	p.ledger.ChargedBack -= lost.AmountMinor
+	rest := lost.AmountMinor
+	if p.order != nil {
+		o := p.order.order
+		_, open, _ := o.lines(o.openTickets(), true)
+		back := min(lost.credit, open.sum()-o.remaining)
+		o.remaining += back
+		rest -= back
+	}
+	loss := min(rest, p.ledger.ChargebackLoss)
+	p.ledger.ChargebackLoss -= loss
+	if owed := rest - loss; owed > 0 {
+		p.ledger.Owed += owed
+		p.state = holdfast.PaymentCaptured
+		p.endedMs = 0
+	}
+	m.bookFor(p, holdfast.LedgerChargebackReversed, lost.AmountMinor)
+}
+
+// tellOfDispute calls the webhooks of the payment's order and of those that it has paid for, and perhaps mails their holders.
+func (m *model) tellOfDispute(p *modelPayment, reason holdfast.NotificationReason, mails bool) {
+	if p.order == nil {
+		return
+	}
+	message := modelEffect{reason: reason}
+	if mails {
+		m.notify(p.order, message)
+	} else {
+		m.callWebhook(p.order, message)
+	}
+	for _, move := range p.order.order.moves {
+		m.callWebhook(move.to, message)
+		if mails {
+			m.tellHolders(move.to, move.to.order.tickets, reason)
+		}
+	}
+}
+
 func (m *model) reportRefunds(e *modelEvent, c *command.ReportRefunds) holdfast.Outcome {
-	p, outcome := m.reportedOn(e, c.Payment, c.Refunded)
+	p, outcome := m.reportedOn(e, c.Payment, c.Refunded, 1)
 	more := c.Refunded.AmountMinor - c.RecordedMinor
 	switch {
 	case p != nil && c.RecordedMinor != p.refundedByProvider():

@@ -284,7 +284,7 @@ func orderView(h *modelHold) holdfast.Order {
 	}
 	v.PaidBy, v.MovedTo = movesView(h)
 	if paid := h.payer().order.payment; paid != nil {
-		v.Disputed = paid.isDisputed() || paid.dispute == holdfast.DisputeLost
+		v.Disputed = paid.suspends()
 	}
 	if p == nil {
 		v.Ledger = holdfast.Ledger{Owed: o.dueByHand, RetainedFees: o.kept.sum()}
@@ -309,9 +309,12 @@ func orderView(h *modelHold) holdfast.Order {
 
 func paymentView(p *modelPayment) holdfast.Payment {
 	v := holdfast.Payment{Hold: p.hold, Event: p.event.ref(), Attempt: p.attempt, Ref: p.ref, State: p.state,
-		CaptureMethod: p.capture, Amount: p.event.money(p.total), Ledger: p.ledger, Dispute: p.dispute,
+		CaptureMethod: p.capture, Amount: p.event.money(p.total), Ledger: p.ledger,
 		StartedAt: holdfast.WallTime(p.startedMs), Unmatched: p.unmatched, RestoreEpoch: p.epoch}
 	v.Ledger.Capturing = p.capturing()
+	for _, d := range p.disputes {
+		v.Disputes = append(v.Disputes, d.Dispute)
+	}
 	if p.order != nil {
 		v.Order = p.hold.Order()
 		v.Ledger.NetSales = p.order.order.remaining
@@ -386,7 +389,7 @@ func effectView(x *modelEffect) holdfast.Effect {
 }
 
 // dueEffects returns the effects that workers should do now, the most urgent first.
-func (m *model) dueEffects() (ids []holdfast.EffectID) {
+func (m *model) dueEffects() []*modelEffect {
 	rank := func(x *modelEffect) (class int, deadlineMs int64) {
 		switch {
 		case x.kind == holdfast.EffectCheckStatus:
@@ -404,8 +407,5 @@ func (m *model) dueEffects() (ids []holdfast.EffectID) {
 		classB, deadlineB := rank(b)
 		return cmp.Or(cmp.Compare(classA, classB), cmp.Compare(deadlineA, deadlineB))
 	})
-	for _, x := range due {
-		ids = append(ids, x.id)
-	}
-	return ids
+	return due
 }

@@ -31,8 +31,8 @@ func (s *Service) attemptOf(event *eventcache.Event, h holdfast.Hold, windowMs u
 		Amount:        h.Amount,
 		EarliestStart: s.Now().Add(-elapsedMax),
 	}
-	if s.Payments != nil {
-		provider := s.Payments.ProviderInfo()
+	if payments := s.Accounts.For(event); payments != nil {
+		provider := payments.ProviderInfo()
 		a.Methods = provider.Methods
 		a.Mode = provider.Mode()
 	}
@@ -41,11 +41,11 @@ func (s *Service) attemptOf(event *eventcache.Event, h holdfast.Hold, windowMs u
 
 // createPayment creates the provider's payment for the attempt that the shard has just begun. earlier is the hold as
 // read before that. If that read included the event's account at the provider, GetOrCreate need not look it up again.
-func (p *purchase) createPayment(ctx context.Context, earlier holdfast.Hold) (clientSecret string, err error) {
+func (p *purchase) createPayment(ctx context.Context, earlier holdfast.Hold) (Form, error) {
 	attempt := p.CurrentAttempt(p.event, p.result.Hold)
 	if earlier.Quote != nil {
 		attempt.quote = new(*earlier.Quote)
 		attempt.quote.CaptureMethod = p.request.CaptureMethod
 	}
-	return p.Payments.GetOrCreate(ctx, attempt)
+	return p.payments.GetOrCreate(ctx, attempt)
 }

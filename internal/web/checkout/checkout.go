@@ -17,7 +17,7 @@ import (
 // Service takes payment for held seats and turns the holds into orders. It is safe for concurrent use.
 type Service struct {
 	Client   *client.Client
-	Payments Payments      // nil means only free orders can be sold
+	Accounts *Accounts     // an event whose account it lacks can sell only free orders
 	Vault    *person.Vault // encrypts buyers' names and mail addresses; nil means they are not stored
 	Now      func() time.Time
 }
@@ -33,14 +33,14 @@ type BuyerDetails struct {
 	OnPromoAccepted func()
 }
 
-// BeginResult is the result of starting a checkout. It has either the ClientSecret that the browser needs in order to
+// BeginResult is the result of starting a checkout. It has either the Form that the browser needs in order to
 // pay, or the completed Order if there is nothing to pay.
 type BeginResult struct {
-	Hold         holdfast.Hold
-	Expires      time.Time // when the hold expires
-	Quote        ordersummary.Bill
-	ClientSecret string
-	Order        *holdfast.Order // set only if nothing is left to pay
+	Hold    holdfast.Hold
+	Expires time.Time // when the hold expires
+	Quote   ordersummary.Bill
+	Form
+	Order *holdfast.Order // set only if nothing is left to pay
 }
 
 // HoldOfBuyer reads a hold. If it belongs to another buyer, the error is holdfast.HoldNotYours.
@@ -74,7 +74,7 @@ func (s *Service) Begin(
 		return s.soldResult(ctx, event, hold)
 	}
 	defer event.CheckoutLatencies.Record(latencyStart)
-	p := purchase{Service: s, event: event, details: details}
+	p := purchase{Service: s, event: event, payments: s.Accounts.For(event), details: details}
 	p.result = BeginResult{Hold: hold, Expires: requestedAt.Add(hold.TimeLeft())}
 	p.request = client.PaymentRequest{IdempotencyKey: idempotencyKey, Event: event.Ref, Buyer: buyer, Hold: id,
 		Promo: hashPromoCode(details.PromoCode)}
@@ -97,6 +97,7 @@ func (s *Service) soldResult(ctx context.Context, event *eventcache.Event, hold 
 type purchase struct {
 	*Service
 	event    *eventcache.Event
+	payments Payments // of the event's account; may be nil
 	details  BuyerDetails
 	newQuote ordersummary.Bill     // what a new attempt would cost
 	request  client.PaymentRequest // the command that starts a new attempt
@@ -143,7 +144,7 @@ func (p *purchase) needsNewAttempt() bool {
 // checkAccount refuses an attempt that this frontend's key cannot serve, before it begins: the organizer cannot correct
 // the event's account while an attempt is open. A frontend without the key does not know its account.
 func (p *purchase) checkAccount() error {
-	direct, ok := withoutLimits(p.Payments).(*DirectPayments)
+	direct, ok := withoutLimits(p.payments).(*DirectPayments)
 	if quote := p.result.Hold.Quote; ok && quote != nil && p.newQuote.Total.AmountMinor > 0 {
 		return direct.checkAccount(p.event.Ref, *quote)
 	}
@@ -181,11 +182,11 @@ func (p *purchase) sellWithoutCharge(ctx context.Context) error {
 
 // startPayment makes sure that the hold has an open payment, and gets the secret that the browser needs to pay it.
 func (p *purchase) startPayment(ctx context.Context) (err error) {
-	if p.Payments == nil || !p.event.Spec().PaymentRules.Enabled() {
+	if p.payments == nil || !p.event.Spec().PaymentRules.Enabled() {
 		return ErrUnavailable
 	}
 	// Cards are authorised first and charged later. If other payment methods are enabled, they may charge at once.
-	p.request.CaptureMethod = p.Payments.ProviderInfo().Methods.CaptureMethod(p.newQuote.Total.Currency)
+	p.request.CaptureMethod = p.payments.ProviderInfo().Methods.CaptureMethod(p.newQuote.Total)
 	if p.result.Hold.State == holdfast.HoldHeld {
 		err = p.startAttempt(ctx)
 	} else {
@@ -209,14 +210,14 @@ func (p *purchase) startAttempt(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	p.result.ClientSecret, err = p.createPayment(ctx, hold)
+	p.result.Form, err = p.createPayment(ctx, hold)
 	return err
 }
 
 // resumeAttempt fetches the client secret of the attempt that is already in progress.
 func (p *purchase) resumeAttempt(ctx context.Context) (err error) {
 	hold := p.result.Hold
-	p.result.ClientSecret, err = p.Payments.GetOrCreate(ctx, p.CurrentAttempt(p.event, hold))
+	p.result.Form, err = p.payments.GetOrCreate(ctx, p.CurrentAttempt(p.event, hold))
 	if err != nil {
 		return err
 	}
@@ -238,6 +239,7 @@ func (s *Service) Status(
 	requestedAt := s.Now()
 	h, err := s.HoldOfBuyer(ctx, event.Ref, buyer, id)
 	expires := requestedAt.Add(h.TimeLeft())
+	payments := s.Accounts.For(event)
 	switch {
 	case err != nil:
 		return PaymentStatus{}, expires, err
@@ -245,9 +247,9 @@ func (s *Service) Status(
 		return PaymentStatus{State: PaymentSold}, expires, nil
 	case h.State == holdfast.HoldHeld:
 		return PaymentStatus{}, expires, errNotBegun
-	case s.Payments == nil:
+	case payments == nil:
 		return PaymentStatus{}, expires, ErrUnavailable
 	}
-	status, err := s.Payments.CheckStatus(ctx, s.CurrentAttempt(event, h))
+	status, err := payments.CheckStatus(ctx, s.CurrentAttempt(event, h))
 	return status, expires, err
 }

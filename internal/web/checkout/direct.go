@@ -9,8 +9,6 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
@@ -39,8 +37,8 @@ func NewDirectPayments(c *client.Client, p payment.Provider, w *settlement.Worke
 	return s
 }
 
-// Collectors returns the Prometheus metrics of the background worker.
-func (s *DirectPayments) Collectors() []prometheus.Collector { return s.worker.Collectors() }
+// Stats returns the counters of the background worker.
+func (s *DirectPayments) Stats() *settlement.Stats { return s.worker.Stats() }
 
 // ProviderInfo returns what browsers need to know about the provider.
 func (s *DirectPayments) ProviderInfo() ProviderInfo {
@@ -54,23 +52,23 @@ func (s *DirectPayments) ProviderInfo() ProviderInfo {
 // If this process has just started the attempt, GetOrCreate stores the payment's id in the shard only under low rate
 // limits, where that saves other frontends two calls to the provider. The id cannot get lost, because the provider
 // returns the same payment if it is asked to create it again.
-func (s *DirectPayments) GetOrCreate(ctx context.Context, a Attempt) (clientSecret string, err error) {
+func (s *DirectPayments) GetOrCreate(ctx context.Context, a Attempt) (Form, error) {
 	p, _, err := s.createAtProvider(ctx, a)
 	if err != nil {
-		return "", buyerError(err)
+		return Form{}, buyerError(err)
 	}
 	ref := client.AttemptRef{Event: a.Event, Hold: a.Hold, Attempt: a.Number, Payment: string(p.Ref)}
 	if p.Status == payment.StatusCancelled {
 		if err := s.client.ReportPaymentFailure(ctx, ref); err != nil {
-			return "", err
+			return Form{}, err
 		}
-		return "", ErrAttemptFailed
+		return Form{}, ErrAttemptFailed
 	}
 	// Without a quote, the attempt may come from another frontend and must be verified. AttachPayment fails if the
 	// shard knows no such attempt; otherwise it stores the payment's id there.
 	if a.quote == nil {
 		if err := s.client.AttachPayment(ctx, ref); err != nil {
-			return "", err
+			return Form{}, err
 		}
 	} else if s.worker.CallsAreScarce() {
 		ctx, cancel := context.WithTimeout(ctx, optionalTimeout)
@@ -78,7 +76,7 @@ func (s *DirectPayments) GetOrCreate(ctx context.Context, a Attempt) (clientSecr
 		_ = s.client.AttachPayment(ctx, ref)
 	}
 	s.refs.Set(attemptKey{a.Hold, a.Number}, p.Ref, refsKeepFor)
-	return p.ClientSecret.Reveal(), nil
+	return Form{ClientSecret: p.ClientSecret.Reveal(), Methods: p.Methods}, nil
 }
 
 // optionalTimeout limits a request to the shard that only saves calls to the provider.

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
 	"github.com/holdfast-db/holdfast/internal/process/tracing"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
 )
 
@@ -24,11 +25,12 @@ import (
 // HTTP to a settlement frontend, which has that key. Requests are signed with a key derived from the cluster secret,
 // which all frontends share. It is safe for concurrent use.
 type ForwardedPayments struct {
-	addresses   []string
-	signingKeys func() mac.Keys
-	info        ProviderInfo
-	http        *http.Client
-	Now         func() time.Time // the clock for signature timestamps
+	addresses    []string
+	signingKeys  func() mac.Keys
+	info         ProviderInfo
+	organization string // whose webhooks it forwards; empty for those of the site's own account
+	http         *http.Client
+	Now          func() time.Time // the clock for signature timestamps
 }
 
 const (
@@ -99,13 +101,15 @@ type attemptMessage struct {
 }
 
 type webhookMessage struct {
-	Body      []byte `json:"body"`
-	Signature string `json:"signature"`
+	Body         []byte `json:"body"`
+	Signature    string `json:"signature"`
+	Organization string `json:"organization,omitempty"`
 }
 
 // ForwardedResponse answers a payment request that one frontend forwarded to another, which has the provider's key.
 type ForwardedResponse struct {
 	ClientSecret string       `json:"client_secret,omitempty"`
+	Methods      []string     `json:"methods,omitempty"`
 	State        PaymentState `json:"state,omitempty"`
 	DeclineCode  string       `json:"declined,omitempty"`
 	TicketCodes  []string     `json:"ticket_codes,omitempty"` // "" for a ticket that is not valid
@@ -129,10 +133,10 @@ func messageOf(a Attempt) attemptMessage {
 func (c *ForwardedPayments) ProviderInfo() ProviderInfo { return c.info }
 
 // GetOrCreate creates the provider's payment for a buyer's attempt to pay, or finds the one that already exists.
-func (c *ForwardedPayments) GetOrCreate(ctx context.Context, a Attempt) (clientSecret string, err error) {
+func (c *ForwardedPayments) GetOrCreate(ctx context.Context, a Attempt) (Form, error) {
 	var r ForwardedResponse
-	err = c.call(ctx, actionBegin, messageOf(a), &r)
-	return r.ClientSecret, err
+	err := c.call(ctx, actionBegin, messageOf(a), &r)
+	return Form{ClientSecret: r.ClientSecret, Methods: r.Methods}, err
 }
 
 // CheckStatus returns the status of a buyer's payment attempt. It asks a frontend that has the provider's secret key.
@@ -144,7 +148,7 @@ func (c *ForwardedPayments) CheckStatus(ctx context.Context, a Attempt) (Payment
 
 // HandleWebhook forwards a webhook from the payment provider to a frontend that has the provider's secret key.
 func (c *ForwardedPayments) HandleWebhook(ctx context.Context, body []byte, signature string) error {
-	return c.call(ctx, actionWebhook, webhookMessage{body, signature}, &ForwardedResponse{})
+	return c.call(ctx, actionWebhook, webhookMessage{body, signature, c.organization}, &ForwardedResponse{})
 }
 
 // TicketsRequest asks for the codes of an order's tickets, or for one pass.
@@ -303,15 +307,14 @@ func hasValidSignature(r *http.Request, keys mac.Keys, body []byte, now time.Tim
 // HandleForwardedRequest is the server side of ForwardedPayments: it verifies a forwarded payment request and executes
 // it. This frontend must have the provider's secret key. The locate callback looks up an event by id.
 func HandleForwardedRequest(
-	r *http.Request, payments Payments, keys mac.Keys, now time.Time,
-	locate func(holdfast.EventID) (holdfast.EventRef, error),
+	r *http.Request, accounts *Accounts, keys mac.Keys, now time.Time,
+	locate func(holdfast.EventID) (*eventcache.Event, error),
 ) (response ForwardedResponse, err error) {
 	body, err := readSigned(r, keys, now)
 	if err != nil {
 		return response, err
 	}
-	unwrapped := withoutLimits(payments)
-	if _, forwards := unwrapped.(*ForwardedPayments); forwards || unwrapped == nil {
+	if accounts.forwards() {
 		return response, ErrUnavailable
 	}
 	action := r.PathValue("action")
@@ -320,7 +323,7 @@ func HandleForwardedRequest(
 		if err := json.Unmarshal(body, &message); err != nil {
 			return response, apierror.Invalid("body", "this is not a webhook message")
 		}
-		return response, payments.HandleWebhook(r.Context(), message.Body, message.Signature)
+		return response, accounts.HandleWebhook(r.Context(), message.Organization, message.Body, message.Signature)
 	}
 	var message attemptMessage
 	if err := json.Unmarshal(body, &message); err != nil {
@@ -334,8 +337,12 @@ func HandleForwardedRequest(
 	if err != nil {
 		return response, err
 	}
+	payments := accounts.For(event)
+	if payments == nil {
+		return response, ErrUnavailable
+	}
 	attempt := Attempt{
-		Event:         event,
+		Event:         event.Ref,
 		Hold:          hold,
 		Number:        holdfast.Attempt(message.Attempt),
 		Amount:        message.Amount,
@@ -345,7 +352,10 @@ func HandleForwardedRequest(
 	}
 	switch action {
 	case actionBegin:
-		response.ClientSecret, err = payments.GetOrCreate(r.Context(), attempt)
+		var form Form
+		form, err = payments.GetOrCreate(r.Context(), attempt)
+		response.ClientSecret = form.ClientSecret
+		response.Methods = form.Methods
 	case actionCheck:
 		var status PaymentStatus
 		status, err = payments.CheckStatus(r.Context(), attempt)

@@ -5,8 +5,6 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 )
@@ -46,21 +44,21 @@ func LimitConcurrency(p Payments, max int64) *LimitedPayments {
 	}
 }
 
-// withoutLimits returns what p wraps if it is a LimitedPayments, and otherwise p.
+// withoutLimits returns what p wraps in the end if it is a LimitedPayments, and otherwise p.
 func withoutLimits(p Payments) Payments {
 	if limited, ok := p.(*LimitedPayments); ok {
-		return limited.Payments
+		return withoutLimits(limited.Payments)
 	}
 	return p
 }
 
 // GetOrCreate creates the provider's payment for an attempt, or returns the existing one.
-func (b *LimitedPayments) GetOrCreate(ctx context.Context, a Attempt) (clientSecret string, err error) {
+func (b *LimitedPayments) GetOrCreate(ctx context.Context, a Attempt) (form Form, err error) {
 	err = b.Buyers.Do(ctx, func(ctx context.Context) (err error) {
-		clientSecret, err = b.Payments.GetOrCreate(ctx, a)
+		form, err = b.Payments.GetOrCreate(ctx, a)
 		return err
 	})
-	return clientSecret, err
+	return form, err
 }
 
 // CheckStatus asks the payment provider for the status of a payment attempt.
@@ -75,12 +73,4 @@ func (b *LimitedPayments) CheckStatus(ctx context.Context, a Attempt) (status Pa
 // HandleWebhook handles a webhook of the provider.
 func (b *LimitedPayments) HandleWebhook(ctx context.Context, body []byte, signature string) error {
 	return b.Webhooks.Do(ctx, func(ctx context.Context) error { return b.Payments.HandleWebhook(ctx, body, signature) })
-}
-
-// Collectors returns the metrics of the wrapped Payments, if it has any.
-func (b *LimitedPayments) Collectors() []prometheus.Collector {
-	if measured, ok := b.Payments.(interface{ Collectors() []prometheus.Collector }); ok {
-		return measured.Collectors()
-	}
-	return nil
 }

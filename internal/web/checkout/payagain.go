@@ -13,18 +13,20 @@ import (
 // This file handles unpaid orders: orders whose payment was authorised but could not be captured. The buyer
 // can pay again on the order's page until a deadline, after which the seats are released.
 
-// HoldOfUnpaidOrder returns the hold from which an unpaid order was created. Paying again needs it, because payment
+// HoldOfUnpaidOrder returns the hold from which an unpaid order was created, and its account. Paying again needs it, because payment
 // attempts belong to holds.
 func (s *Service) HoldOfUnpaidOrder(
 	ctx context.Context, event *eventcache.Event, o holdfast.Order,
-) (holdfast.Hold, error) {
+) (holdfast.Hold, Payments, error) {
 	if o.State != holdfast.OrderUnpaid {
-		return holdfast.Hold{}, &holdfast.Refusal{Op: "pay again", Outcome: holdfast.HoldAlreadySold}
+		return holdfast.Hold{}, nil, &holdfast.Refusal{Op: "pay again", Outcome: holdfast.HoldAlreadySold}
 	}
-	if s.Payments == nil {
-		return holdfast.Hold{}, ErrUnavailable
+	payments := s.Accounts.For(event)
+	if payments == nil {
+		return holdfast.Hold{}, nil, ErrUnavailable
 	}
-	return s.Client.GetHold(ctx, event.Ref, o.ID.Hold())
+	h, err := s.Client.GetHold(ctx, event.Ref, o.ID.Hold())
+	return h, payments, err
 }
 
 // PayAgain begins a new attempt to pay an unpaid order, or returns the one in progress.
@@ -32,7 +34,8 @@ func (s *Service) PayAgain(
 	ctx context.Context, event *eventcache.Event, o holdfast.Order, idempotencyKey string,
 ) (result BeginResult, err error) {
 	requestedAt := s.Now()
-	if result.Hold, err = s.HoldOfUnpaidOrder(ctx, event, o); err != nil {
+	var payments Payments
+	if result.Hold, payments, err = s.HoldOfUnpaidOrder(ctx, event, o); err != nil {
 		return result, err
 	}
 	result.Quote = AmountDue(event, result.Hold)
@@ -42,9 +45,9 @@ func (s *Service) PayAgain(
 		Buyer:          o.Buyer,
 		Hold:           result.Hold.ID,
 		Amount:         result.Hold.Amount,
-		CaptureMethod:  s.Payments.ProviderInfo().Methods.CaptureMethod(o.Amount.Currency),
+		CaptureMethod:  payments.ProviderInfo().Methods.CaptureMethod(result.Hold.Amount),
 	}
-	result.ClientSecret, err = s.Payments.GetOrCreate(ctx, s.PayAgainAttempt(event, result.Hold))
+	result.Form, err = payments.GetOrCreate(ctx, s.PayAgainAttempt(event, result.Hold))
 	if err == nil {
 		err = s.recordIdempotencyKey(ctx, request, result.Hold.Attempt)
 	} else if errors.Is(err, ErrAttemptFailed) {
@@ -56,10 +59,11 @@ func (s *Service) PayAgain(
 		result.Quote = billOf(event, q.Tickets, q.OrderFee, q.Total)
 		request.Attempt = result.Hold.Attempt + 1
 		request.Amount = q.Total
+		request.CaptureMethod = payments.ProviderInfo().Methods.CaptureMethod(q.Total)
 		if result.Hold, err = s.Client.BeginPayment(ctx, request); err != nil {
 			return result, explainReusedKey(err)
 		}
-		result.ClientSecret, err = s.Payments.GetOrCreate(ctx, s.PayAgainAttempt(event, result.Hold))
+		result.Form, err = payments.GetOrCreate(ctx, s.PayAgainAttempt(event, result.Hold))
 	}
 	result.Expires = requestedAt.Add(result.Hold.Remaining)
 	return result, err
@@ -73,11 +77,11 @@ func (s *Service) PayAgainStatus(
 		return PaymentStatus{State: PaymentSold}, time.Time{}, nil
 	}
 	requestedAt := s.Now()
-	h, err := s.HoldOfUnpaidOrder(ctx, event, o)
+	h, payments, err := s.HoldOfUnpaidOrder(ctx, event, o)
 	if err != nil {
 		return PaymentStatus{}, time.Time{}, err
 	}
-	status, err := s.Payments.CheckStatus(ctx, s.PayAgainAttempt(event, h))
+	status, err := payments.CheckStatus(ctx, s.PayAgainAttempt(event, h))
 	return status, requestedAt.Add(h.Remaining), err
 }
 

@@ -9,9 +9,9 @@
 //
 // All state is in the shard and at the provider, so any frontend (web server) can retry any step.
 //
-// Service reaches the provider through the interface Payments. A settlement frontend has the provider's secret key, and
-// uses DirectPayments. An edge frontend faces the internet and has no such key. It uses ForwardedPayments, which sends
-// each request to a settlement frontend.
+// Service reaches an account at the provider through the interface Payments, and Accounts finds the one for an event. A
+// settlement frontend has the secret keys, and uses DirectPayments. An edge frontend faces the internet and has no such
+// key. It uses ForwardedPayments, which sends each request to a settlement frontend.
 package checkout
 
 import (
@@ -25,18 +25,25 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
-// Payments is the checkout's interface to the payment provider. All methods are idempotent.
+// Payments is the checkout's interface to one account at the payment provider. All methods are idempotent.
 type Payments interface {
 	// ProviderInfo returns what browsers need to know about the provider.
 	ProviderInfo() ProviderInfo
-	// GetOrCreate creates the provider's payment for an attempt, unless it already exists, and returns the secret that
+	// GetOrCreate creates the provider's payment for an attempt, unless it already exists, and returns what
 	// the browser needs in order to pay. It returns ErrAttemptFailed if that payment has failed or was cancelled.
-	GetOrCreate(ctx context.Context, a Attempt) (clientSecret string, err error)
+	GetOrCreate(ctx context.Context, a Attempt) (Form, error)
 	// CheckStatus asks the provider for the status of an attempt, and records it in the shard. If the buyer has paid,
 	// this creates the order.
 	CheckStatus(ctx context.Context, a Attempt) (PaymentStatus, error)
 	// HandleWebhook handles a webhook of the provider. It returns after the resulting changes are committed.
 	HandleWebhook(ctx context.Context, body []byte, signature string) error
+}
+
+// Form is what a browser needs in order to pay one payment.
+type Form struct {
+	ClientSecret string
+	// Methods are those that the payment has. They are fewer than were asked for if the provider has refused one.
+	Methods []string
 }
 
 // ProviderInfo is what browsers need to know about the payment provider.

@@ -128,10 +128,12 @@ func (s *Service) newCheckoutResponse(event *eventcache.Event, p checkout.BeginR
 	if p.Order != nil {
 		return CheckoutResponse{Quote: p.Quote, Order: p.Order.ID.String(), URL: s.cfg.Orders.URL(p.Order.ID, linkToken)}
 	}
-	provider := s.cfg.Payments.ProviderInfo()
-	currency := p.Quote.Total.Currency
+	var provider checkout.ProviderInfo
+	if payments := s.cfg.Accounts.For(event); payments != nil { // the account may have been removed just now
+		provider = payments.ProviderInfo()
+	}
 	return CheckoutResponse{
-		PaymentMethods: provider.Methods.Usable(currency, provider.Methods.CaptureMethod(currency)),
+		PaymentMethods: p.Methods,
 		Quote:          p.Quote,
 		Attempt:        uint32(p.Hold.Attempt),
 		ClientSecret:   p.ClientSecret,

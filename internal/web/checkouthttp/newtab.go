@@ -62,8 +62,8 @@ func (s *Service) continueInTab(r *server.Request) error {
 			signin.TabLife,
 		)
 	}
-	if bank := r.PostFormValue("bank"); bank != "" && s.cfg.Payments != nil {
-		if provider := s.cfg.Payments.ProviderInfo(); provider.Name == "sandbox" &&
+	if bank, payments := r.PostFormValue("bank"), s.cfg.Accounts.For(r.Event); bank != "" && payments != nil {
+		if provider := payments.ProviderInfo(); provider.Name == "sandbox" &&
 			strings.HasPrefix(bank, cmp.Or(provider.SandboxURL, s.cfg.PublicURL)+"/sandbox/") {
 			return r.SeeOther(bank)
 		}

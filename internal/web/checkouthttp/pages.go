@@ -109,11 +109,12 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 		// Show the payment's amount.
 		v.Bill = present.Bill(p, checkout.AmountDue(p.Event, h))
 	}
-	if v.Total.AmountMinor > 0 && s.cfg.Payments != nil {
-		v.Pay = s.payView(p, s.cfg.PublicURL+"/e/"+p.Event.Ref.Name+"/checkout", v.Total.Currency)
+	if payments := s.cfg.Accounts.For(p.Event); v.Total.AmountMinor > 0 && payments != nil {
+		v.Pay = payView(p, payments, s.cfg.PublicURL+"/e/"+p.Event.Ref.Name+"/checkout", v.Total)
 		if v.State == page.CheckoutPaying {
 			// A payment is already in progress at the provider, so GetOrCreate returns it instead of making a new one.
-			v.Pay.ClientSecret, err = s.cfg.Payments.GetOrCreate(ctx, s.cfg.Checkout.CurrentAttempt(p.Event, h))
+			form, err := payments.GetOrCreate(ctx, s.cfg.Checkout.CurrentAttempt(p.Event, h))
+			v.Pay.ClientSecret = form.ClientSecret
 			if errors.Is(err, checkout.ErrAttemptFailed) {
 				// The payment has failed. Show the checkout form again, so that the buyer can start a new payment.
 				v.State = page.CheckoutDetails
@@ -245,11 +246,11 @@ func (s *Service) beginFormPayment(
 }
 
 // payView returns what a page needs to know about the payment provider.
-func (s *Service) payView(p *server.PageRequest, returnURL string, currency holdfast.Currency) page.Pay {
-	provider := s.cfg.Payments.ProviderInfo()
-	capture := provider.Methods.CaptureMethod(currency)
+func payView(p *server.PageRequest, payments checkout.Payments, returnURL string, amount holdfast.Money) page.Pay {
+	provider := payments.ProviderInfo()
+	capture := provider.Methods.CaptureMethod(amount)
 	pay := page.Pay{
-		FormMethods:    provider.Methods.Usable(currency, capture),
+		FormMethods:    provider.Methods.Usable(amount, capture),
 		AtOnce:         capture == holdfast.CaptureAutomatic,
 		Provider:       provider.Name,
 		PublishableKey: provider.PublishableKey,

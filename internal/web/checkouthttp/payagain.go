@@ -59,7 +59,7 @@ func (s *Service) payAgainForm(r *server.Request, order holdfast.Order) error {
 func (s *Service) payAgainPage(r *server.Request, order holdfast.Order) error {
 	token := s.cfg.Orders.LinkToken(r, order)
 	orderPath := clustersecret.OrderPagePath(order.ID, token)
-	h, err := s.cfg.Checkout.HoldOfUnpaidOrder(r.Context(), r.Event, order)
+	h, payments, err := s.cfg.Checkout.HoldOfUnpaidOrder(r.Context(), r.Event, order)
 	if err != nil {
 		return r.SeeOther(orderPath)
 	}
@@ -68,14 +68,14 @@ func (s *Service) payAgainPage(r *server.Request, order holdfast.Order) error {
 	if statusErr == nil && status.State != checkout.PaymentPending {
 		return r.SeeOther(orderPath)
 	}
-	secret, err := s.cfg.Payments.GetOrCreate(r.Context(), s.cfg.Checkout.PayAgainAttempt(r.Event, h))
+	form, err := payments.GetOrCreate(r.Context(), s.cfg.Checkout.PayAgainAttempt(r.Event, h))
 	if err != nil {
 		r.SetErrorNotice(err)
 		return r.SeeOther(orderPath)
 	}
 	p := r.NewPage()
-	pay := s.payView(p, s.cfg.PublicURL+orders.PayAgainPath(order.ID, token), h.Amount.Currency)
-	pay.ClientSecret = secret
+	pay := payView(p, payments, s.cfg.PublicURL+orders.PayAgainPath(order.ID, token), h.Amount)
+	pay.ClientSecret = form.ClientSecret
 	p.Policy.Pay = pay
 	v := page.CheckoutView{
 		Frame:   p.Frame,

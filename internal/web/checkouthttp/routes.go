@@ -1,6 +1,7 @@
 package checkouthttp
 
 import (
+	"github.com/holdfast-db/holdfast/internal/payment/accounts"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/server"
@@ -13,7 +14,8 @@ func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("POST /api/v1/orders/{order}/pay", overload.Buyer, s.cfg.Orders.WithOrder(s.payAgain))
 	routes.Add("POST /api/v1/orders/{order}/confirm", overload.Buyer, s.cfg.Orders.WithOrder(s.getRepaymentStatus))
 
-	routes.Add("POST /webhooks/stripe", overload.Internal, s.webhook)
+	routes.Add("POST "+accounts.WebhookPath, overload.Internal, s.webhook)
+	routes.Add("POST "+accounts.WebhookPathOf("{organization}"), overload.Internal, s.webhook)
 	routes.Add("POST "+checkout.SettlementPath+"{action}", overload.Internal, s.serveSettlement)
 	routes.Add("GET /e/{event}/checkout", overload.Buyer, server.Page(s.checkoutPage))
 	routes.Add("POST /e/{event}/checkout", overload.Buyer, server.Form(s.checkoutForm))

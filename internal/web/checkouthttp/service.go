@@ -28,7 +28,7 @@ type Config struct {
 	Events   *eventcache.Cache
 	Pages    *page.Pages
 	Checkout *checkout.Service
-	Payments checkout.Payments
+	Accounts *checkout.Accounts
 	SignIn   *signin.Service
 	Queue    *queuehttp.Service
 	Codes    *codecheck.Checker

@@ -5,19 +5,16 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
 // serveSettlement handles payment requests forwarded by edge frontends, which face the internet and therefore do not
 // have the provider's secret key.
 func (s *Service) serveSettlement(r *server.Request) error {
-	out, err := checkout.HandleForwardedRequest(r.Request, s.cfg.Payments, s.cfg.Secret.SettlementKeys(), s.cfg.Now(),
-		func(id holdfast.EventID) (holdfast.EventRef, error) {
-			event, err := s.cfg.Events.Get(r.Context(), id.String())
-			if err != nil {
-				return holdfast.EventRef{}, err
-			}
-			return event.Ref, nil
+	out, err := checkout.HandleForwardedRequest(r.Request, s.cfg.Accounts, s.cfg.Secret.SettlementKeys(), s.cfg.Now(),
+		func(id holdfast.EventID) (*eventcache.Event, error) {
+			return s.cfg.Events.Get(r.Context(), id.String())
 		})
 	if err != nil {
 		return err

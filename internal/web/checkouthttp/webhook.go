@@ -14,14 +14,12 @@ import (
 // webhook handles a webhook of the payment provider. It answers 2xx only after the resulting changes are committed, and
 // 503 if that is not possible right now. The provider then sends the webhook again.
 func (s *Service) webhook(r *server.Request) error {
-	if s.cfg.Payments == nil {
-		return checkout.ErrUnavailable
-	}
 	body, err := io.ReadAll(http.MaxBytesReader(r.Writer, r.Body, checkout.WebhookBytesMax))
 	if err != nil {
 		return apierror.Invalid("body", "it cannot be read")
 	}
-	if err := s.cfg.Payments.HandleWebhook(r.Context(), body, r.Header.Get("Stripe-Signature")); err != nil {
+	err = s.cfg.Accounts.HandleWebhook(r.Context(), r.PathValue("organization"), body, r.Header.Get("Stripe-Signature"))
+	if err != nil {
 		if _, known := errors.AsType[*holdfast.Error](err); !known {
 			s.cfg.Log.Warn("a webhook of the payment provider was refused", "err", err)
 		}

@@ -108,7 +108,7 @@ var staffOutcomes = []holdfast.Outcome{
 	holdfast.PaymentReused, holdfast.QueueConflict, holdfast.BeaconPending, holdfast.BeaconInvalid,
 	holdfast.PaymentAccountMismatch, holdfast.PaymentUnknown, holdfast.PaymentInUse, holdfast.InvoiceRefused,
 	holdfast.InvoiceNotOpen, holdfast.RefundPending, holdfast.RefundTooLarge, holdfast.LedgerFull,
-	holdfast.OrderNotPaid, holdfast.OrderDisputed, holdfast.SeatNotInOrder, holdfast.EffectNotFound,
+	holdfast.OrderNotPaid, holdfast.OrderDisputed, holdfast.DisputesFull, holdfast.SeatNotInOrder, holdfast.EffectNotFound,
 	holdfast.RestoreEpochStale, holdfast.ScanNotFound, holdfast.ScanIDReused, holdfast.ScansFull, holdfast.SeatTaken,
 }
 

@@ -226,11 +226,9 @@ var texts = map[string]string{
 			"Please cancel the reservation and start again."),
 	"amount_too_small": locale.Message(
 		"This total is too small to pay online. Add a ticket, or leave out the promo code."),
-	"promo_unknown": locale.Message("We don't know this promo code. Please check the spelling."),
-	"promo_used_up": locale.Message("This promo code has been used up."),
-	"order_unknown": locale.Message("We can't find this order."),
-	"dispute_already_won": locale.Message(
-		"The payment's dispute was won. Ask the provider again whether a new one is open."),
+	"promo_unknown":      locale.Message("We don't know this promo code. Please check the spelling."),
+	"promo_used_up":      locale.Message("This promo code has been used up."),
+	"order_unknown":      locale.Message("We can't find this order."),
 	"order_without_mail": locale.Message("We have no email address for this order. Please enter one."),
 	"return_not_allowed": locale.Message(
 		"These tickets cannot be returned here. They stay valid. Ask the organizer."),

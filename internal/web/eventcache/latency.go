@@ -59,11 +59,11 @@ func (l *Latencies) take() (count uint32, p90, fastest time.Duration) {
 
 // ReportLatencies sends this frontend's request latencies to the shard leaders once a second, until the server closes.
 //
-// paymentsPerSecond returns the payment provider's limit, or 0 if it is unknown. The reports divide this limit equally
+// paymentsPerSecond returns a payment account's limit, or 0 if it is unknown. The reports divide this limit equally
 // among the events whose queues are admitting visitors. The callback `observe` gets, each second, the 90th-percentile
 // latency of hold requests for the slowest event. cpuBusy is called once a second while there is something to report.
 func (c *Cache) ReportLatencies(
-	frontendName string, paymentsPerSecond, cpuBusy func() float64, observe func(time.Duration),
+	frontendName string, paymentsPerSecond func(account string) float64, cpuBusy func() float64, observe func(time.Duration),
 ) {
 	for range timing.Ticks(c.ctx, time.Second) {
 		reports, movingQueues, slowestHold := c.takeLatencies()
@@ -75,24 +75,31 @@ func (c *Cache) ReportLatencies(
 		for _, r := range reports {
 			r.CPUPercent = cpuPercent
 			r.Frontend = frontendName
-			r.OrdersPerMinute = uint32(math.Ceil(paymentsPerSecond() * 60 / float64(max(movingQueues, 1))))
+			r.OrdersPerMinute = uint32(math.Ceil(paymentsPerSecond(r.account) * 60 / float64(max(movingQueues[r.account], 1))))
 			c.wg.Go(func() {
 				ctx, cancel := context.WithTimeout(c.ctx, time.Second)
 				defer cancel()
 				// Errors are ignored because the next report follows in a second.
-				_, _ = conn.Ask(ctx, c.cfg.Client, r.Event, query.ReportLatency, r)
+				_, _ = conn.Ask(ctx, c.cfg.Client, r.Event, query.ReportLatency, r.LatencyReport)
 			})
 		}
 	}
 }
 
+// accountReport is an event's report, with the payment account whose limit applies.
+type accountReport struct {
+	query.LatencyReport
+	account string
+}
+
 // takeLatencies collects and resets the request latencies of all cached events, and updates c.waitingVisitors.
-// movingQueues counts the queues that have waiting visitors and are neither paused nor sold out.
-func (c *Cache) takeLatencies() (reports []query.LatencyReport, movingQueues int, slowestHold time.Duration) {
+// movingQueues counts, by payment account, the queues that have waiting visitors and are neither paused nor sold out.
+func (c *Cache) takeLatencies() (reports []accountReport, movingQueues map[string]int, slowestHold time.Duration) {
+	movingQueues = map[string]int{}
 	var visitors int64
 	defer func() { c.waitingVisitors.Store(visitors) }()
 	for _, e := range c.Cached() {
-		r := query.LatencyReport{Event: e.Ref}
+		r := accountReport{query.LatencyReport{Event: e.Ref}, e.Spec().PaymentRules.Account}
 		v := e.Summary(c.cfg.Now())
 		visitors += v.waitingVisitors()
 		r.Holds, r.Hold, r.FastestHold = e.HoldLatencies.take()
@@ -106,7 +113,7 @@ func (c *Cache) takeLatencies() (reports []query.LatencyReport, movingQueues int
 		}
 		moving := v.Queue.Joined > uint32(v.Queue.CalledUpTo) && !v.Queue.Paused && !v.NoneLeft()
 		if moving {
-			movingQueues++
+			movingQueues[r.account]++
 		}
 		if moving || r.Holds+r.Checkouts > 0 {
 			reports = append(reports, r)

@@ -337,7 +337,8 @@ var accessTable = map[string]access{
 		form:     url.Values{"mail": {"otto@example.org"}},
 	},
 
-	"POST /webhooks/stripe": everybody(refused(400)),
+	"POST /webhooks/stripe":                everybody(refused(400)),
+	"POST /webhooks/stripe/{organization}": everybody(refused(404)), // it has no account
 	"POST " + checkout.SettlementPath + "{action}": {
 		stranger: refused(401),
 		other:    refused(401),

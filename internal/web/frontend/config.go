@@ -62,8 +62,10 @@ type Config struct {
 	// Persons stores buyers' names and mail addresses, encrypted. If it is nil, they are not stored, and orders cannot
 	// be found by mail address.
 	Persons *person.Vault
-	// Payments processes payments. If nil, only free orders are possible.
+	// Payments is the site's own account at the payment provider. It may be nil.
 	Payments checkout.Payments
+	// OwnAccounts, which only a settlement frontend has, lets organizations sell with accounts of their own.
+	OwnAccounts *checkout.OwnAccounts
 	// Settlement makes this an edge frontend, which has no key for tickets and asks these frontends for their codes.
 	Settlement *checkout.ForwardedPayments
 	// Wallets has the keys that sign passes; nil means none. An edge frontend must not have them.
@@ -115,7 +117,9 @@ func (c *Config) usesHTTPS() bool {
 }
 
 // inTestMode reports whether the shop's payments move no money.
-func (c *Config) inTestMode() bool { return c.Payments != nil && c.Payments.ProviderInfo().TestMode }
+func (c *Config) inTestMode() bool {
+	return c.Payments != nil && c.Payments.ProviderInfo().TestMode || c.OwnAccounts != nil && c.OwnAccounts.Info.TestMode
+}
 
 func (c Config) withDefaults() Config {
 	c.Limits = c.Limits.withDefaults()

@@ -224,9 +224,9 @@ type watchedPayments struct {
 	begin func()
 }
 
-func (p watchedPayments) GetOrCreate(context.Context, checkout.Attempt) (string, error) {
+func (p watchedPayments) GetOrCreate(context.Context, checkout.Attempt) (checkout.Form, error) {
 	p.begin()
-	return "secret", nil
+	return checkout.Form{ClientSecret: "secret"}, nil
 }
 
 func TestValidCodesInFlightAreNotWrong(t *testing.T) {

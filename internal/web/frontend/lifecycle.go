@@ -22,11 +22,12 @@ func (s *Server) Open(ctx context.Context) error {
 	s.wg.Go(func() { s.queue.SigningKeys.Run(s.ctx) })
 	s.wg.Go(func() { s.beaconFetcher.Run(s.ctx) })
 	s.wg.Go(s.events.EvictIdle)
-	paymentsPerSecond := func() float64 {
-		if s.cfg.Payments == nil {
-			return 0
+	s.wg.Go(func() { s.accounts.Run(s.ctx) })
+	paymentsPerSecond := func(account string) float64 {
+		if payments := s.accounts.ByID(account); payments != nil {
+			return payments.ProviderInfo().PaymentsPerSecond
 		}
-		return s.cfg.Payments.ProviderInfo().PaymentsPerSecond
+		return 0
 	}
 	s.wg.Go(func() { s.events.ReportLatencies(s.cfg.Name, paymentsPerSecond, s.cfg.CPUBusy, s.gate.Observe) })
 	s.wg.Go(func() { s.orders.RunSearches(s.ctx) })

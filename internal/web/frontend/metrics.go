@@ -69,7 +69,7 @@ func (s *Server) registerMetrics() {
 		s.counter("outside_refused_total", "Requests that were refused because too many wait for the same outside service.",
 			labels, func() float64 { return float64(service.Refused()) })
 	}
-	if settlement, ok := s.cfg.Payments.(interface{ Collectors() []prometheus.Collector }); ok {
+	if settlement := s.accounts.Stats(); settlement != nil {
 		s.registry.MustRegister(settlement.Collectors()...)
 	}
 }

@@ -1178,6 +1178,45 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/FoundOrders"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/payment-accounts:
+    get:
+      operationId: listPaymentAccounts
+      summary: "List the accounts at the payment provider that an organization sells with"
+      description: "It lists the accounts at the payment provider that the organization's events may name. Roles: owner. Command: holdfast payments accounts."
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PaymentAccountList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: connectPaymentAccount
+      summary: "Connect an organization's own account at Stripe, or replace its keys"
+      description: "It stores the keys of the organization's own account, after the provider has accepted them. Keys of an account that is connected already replace its keys and settings. Frontends use them within seconds. Roles: owner. Command: holdfast payments connect."
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/PaymentKeysRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PaymentAccount"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/payment-accounts/{account}:
+    delete:
+      operationId: disconnectPaymentAccount
+      summary: "Delete the keys of an organization's own account"
+      description: "It deletes the keys of an organization's own account. Its events then take no payments, and their captures and refunds wait until it is connected again. Roles: owner. Command: holdfast payments disconnect."
+      parameters:
+        - {name: account, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/None"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/payment-selftests:
+    post:
+      operationId: runPaymentSelftest
+      summary: "Try the account at Stripe, and the running site with it"
+      description: "It checks an account and its key. With a test key it also plays payments through the site, on a new event called \"Payment test\", which takes up to 25 seconds. It succeeds also if checks fail. Roles: owner. Command: holdfast payments selftest."
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SelftestRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Selftest"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/profile:
     get:
       operationId: getProfile
@@ -2410,7 +2449,7 @@ components:
       properties:
         order: {$ref: '#/components/schemas/Order', description: 'As it was when the message was sent, and without its url. It has the buyer''s name, address and answers only if the webhook gets personal data.'}
         tickets: {items: {type: string}, type: array, description: 'the names of those that were refunded, moved, passed on or returned'}
-        refund_minor: {type: integer, description: what the buyer got back this time}
+        refund_minor: {type: integer, description: what the buyer gets back this time}
       additionalProperties: false
       type: object
       required: [order]
@@ -2459,7 +2498,7 @@ components:
     Organization:
       properties:
         name: {type: string}
-        payment_accounts: {items: {type: string}, type: array, description: those that its events may name}
+        payment_accounts: {items: {type: string}, type: array, description: those that an operator has granted; see listPaymentAccounts}
         quotas: {items: {$ref: '#/components/schemas/Quota'}, type: array}
       additionalProperties: false
       type: object
@@ -2526,6 +2565,37 @@ components:
       type: object
       required: [limited_by, target_per_s, hold_p90_ms, show_up, units_per_hold, pays, session_mean_ms]
       description: Pacing shows the figures from which the cluster decides how fast to admit visitors from the waiting room.
+    PaymentAccount:
+      properties:
+        account: {type: string, description: 'the provider''s id, such as acct_1abc'}
+        source: {type: string, enum: [owner, settings, site], description: 'source says who has the keys: owner, settings (the operator''s, for this organization) or site (the site''s own account).'}
+        mode: {type: string, enum: [test, live], description: The next fields are empty for the site's own account.}
+        publishable_key: {type: string}
+        methods: {items: {type: string}, type: array}
+        requests_per_second: {type: integer}
+        webhook_url: {type: string, description: where the provider must send its webhooks}
+      additionalProperties: false
+      type: object
+      required: [account, source]
+      description: PaymentAccount is an account at the payment provider.
+    PaymentAccountList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/PaymentAccount'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [items]
+      description: PaymentAccountList has the organization's own accounts, the newest first, and then those that an operator has granted.
+    PaymentKeysRequest:
+      properties:
+        secret_key: {type: string, description: a restricted or secret key}
+        webhook_secrets: {items: {type: string}, type: array, description: 'webhook_secrets has the signing secret of each webhook of the account that goes to this site, at most 4.'}
+        publishable_key: {type: string, description: 'the account''s key for browsers, pk_…'}
+        methods: {items: {type: string}, type: array, description: 'what buyers can pay with, by Stripe''s names; default: card'}
+        requests_per_second: {type: integer, description: 'requests_per_second is the account''s rate limit, if Stripe has raised it; 0 means the ordinary 100.'}
+      additionalProperties: false
+      type: object
+      required: [secret_key, webhook_secrets, publishable_key]
+      description: PaymentKeysRequest has the keys of an account at Stripe.
     Phase:
       properties:
         name: {type: string}
@@ -3010,6 +3080,30 @@ components:
       type: object
       required: [name, tier, general, capacity, free, held, paying, sold, blocked]
       description: SectionCounts counts the seats of a section.
+    Selftest:
+      properties:
+        account: {type: string}
+        checks: {items: {$ref: '#/components/schemas/SelftestCheck'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [account, checks]
+      description: Selftest has the result of each check.
+    SelftestCheck:
+      properties:
+        check: {type: string}
+        result: {type: string, enum: [passed, failed, skipped]}
+        text: {type: string, description: 'what was seen and, unless it has passed, what to do'}
+      additionalProperties: false
+      type: object
+      required: [check, result, text]
+      description: SelftestCheck is one check.
+    SelftestRequest:
+      properties:
+        account: {type: string, description: 'default: the one that new events get'}
+        read_only: {type: boolean, description: read_only leaves out the checks that make payments.}
+      additionalProperties: false
+      type: object
+      description: SelftestRequest names the account to try.
     SellRequest:
       properties:
         seats: {items: {type: string}, type: array, description: each as SECTION/ROW/NUMBER}

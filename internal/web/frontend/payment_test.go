@@ -336,7 +336,7 @@ type slow struct {
 	clock *testClock
 }
 
-func (s slow) GetOrCreate(ctx context.Context, p checkout.Attempt) (string, error) {
+func (s slow) GetOrCreate(ctx context.Context, p checkout.Attempt) (checkout.Form, error) {
 	s.clock.advance(4 * time.Second)
 	return s.Payments.GetOrCreate(ctx, p)
 }

@@ -55,8 +55,8 @@ func (unpaidPayments) ProviderInfo() checkout.ProviderInfo {
 	return checkout.ProviderInfo{Name: "sandbox"}
 }
 
-func (unpaidPayments) GetOrCreate(context.Context, checkout.Attempt) (string, error) {
-	return "secret", nil
+func (unpaidPayments) GetOrCreate(context.Context, checkout.Attempt) (checkout.Form, error) {
+	return checkout.Form{ClientSecret: "secret"}, nil
 }
 
 func newRepeatWorld(t *testing.T) *repeatWorld {

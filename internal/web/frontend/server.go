@@ -34,6 +34,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/web/budget"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
@@ -58,6 +59,7 @@ type Server struct {
 	queue    *queuehttp.Service
 	shop     *shop.Service
 	orders   *orders.Service
+	accounts *checkout.Accounts
 	checkout *checkouthttp.Service
 	office   *officehttp.Service
 

@@ -266,12 +266,13 @@ func signInsStored(t *testing.T, s *testFrontend, at time.Time) []storedRequest 
 			Status: 404,
 		},
 		{
-			Name:   "an edge; 503 since nothing can be paid here, past the check of the signature",
+			Name:   "an edge; it names no hold, which is noticed past the check of the signature",
 			Method: "POST",
 			Path:   look,
 			Header: map[string]string{"Holdfast-Fleet": now + "." + b64.EncodeToString(edge)},
 			Body:   "{}",
-			Status: 503,
+			Status: 400,
+			Answer: "is not a hold id",
 		},
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
@@ -45,11 +46,9 @@ func New(cfg Config) (*Server, error) {
 	}
 	s := &Server{cfg: cfg, pages: pages, registry: prometheus.NewRegistry(), serveResult: make(chan error, 1)}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	if cfg.Payments != nil {
-		bounded := checkout.LimitConcurrency(cfg.Payments, cfg.Limits.callsMax())
-		s.cfg.Payments = bounded
-		s.external = append(s.external, bounded.Buyers, bounded.Webhooks)
-	}
+	s.accounts = checkout.NewAccounts(checkout.AccountsConfig{Client: cfg.Client, Site: cfg.Payments, Own: cfg.OwnAccounts,
+		CallsMax: cfg.Limits.callsMax(), Log: cfg.Logger})
+	s.external = s.accounts.Limiters()
 	s.buildShared()
 	s.buildWaitingRoom()
 	s.buildShop()
@@ -158,7 +157,7 @@ func (s *Server) buildWaitingRoom() {
 // buildShop builds the parts that lead from a seat to a ticket.
 func (s *Server) buildShop() {
 	cfg := &s.cfg
-	purchases := &checkout.Service{Client: cfg.Client, Payments: cfg.Payments, Vault: cfg.Persons, Now: cfg.Now}
+	purchases := &checkout.Service{Client: cfg.Client, Accounts: s.accounts, Vault: cfg.Persons, Now: cfg.Now}
 	s.shop = shop.New(shop.Config{
 		Client:     cfg.Client,
 		Secret:     cfg.Secret,
@@ -205,7 +204,7 @@ func (s *Server) buildShop() {
 		Events:    s.events,
 		Pages:     s.pages,
 		Checkout:  purchases,
-		Payments:  cfg.Payments,
+		Accounts:  s.accounts,
 		SignIn:    s.signIn,
 		Queue:     s.queue,
 		Codes:     s.codes,
@@ -220,7 +219,12 @@ func (s *Server) buildShop() {
 
 func (s *Server) buildOffice() {
 	cfg := &s.cfg
+	payments := operation.Payments{Changed: s.accounts.Refresh, Sites: cfg.Origins}
+	if cfg.OwnAccounts != nil {
+		payments.Accounts = cfg.OwnAccounts.Store
+	}
 	s.office = officehttp.New(officehttp.Config{
+		Payments:     payments,
 		Client:       cfg.Client,
 		Identity:     cfg.Identity,
 		Secret:       cfg.Secret,

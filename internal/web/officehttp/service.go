@@ -39,6 +39,7 @@ type Config struct {
 	Persons  *person.Vault
 	Printer  *ticket.Printer
 	Budget   *budget.Budget
+	Payments operation.Payments
 	Server   *server.Server
 	SignIn   *signin.Service
 	Mailer   *mailer.Mailer

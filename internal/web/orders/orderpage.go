@@ -81,7 +81,7 @@ func (s *Service) orderPage(r *server.Request, link ticketLink) error {
 // addBuyersActions adds the forms of an order's page.
 func (s *Service) addBuyersActions(p *server.PageRequest, link ticketLink, v *page.OrderView) {
 	order := link.order
-	if h, err := s.cfg.Checkout.HoldOfUnpaidOrder(p.Context(), p.Event, order); err == nil {
+	if h, _, err := s.cfg.Checkout.HoldOfUnpaidOrder(p.Context(), p.Event, order); err == nil {
 		v.PayAgain = &page.Link{
 			Text: p.Locale.Text("Pay again"),
 			URL:  PayAgainPath(order.ID, link.token),

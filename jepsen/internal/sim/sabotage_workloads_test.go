@@ -80,7 +80,8 @@ func (p brokenProvider) Refund(ctx context.Context, act payment.Operation) (paym
 func (p brokenProvider) Fetch(ctx context.Context, ref payment.Ref) (payment.Payment, error) {
 	got, err := p.Provider.Fetch(ctx, ref)
 	if p.how == hideDisputes {
-		got.Dispute = payment.Dispute{}
+		got.Disputed = false
+		got.Disputes = nil
 	}
 	return got, err
 }

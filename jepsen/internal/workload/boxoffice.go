@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
@@ -157,6 +158,7 @@ func (load *visitLoad) runDispute(ctx context.Context, script *disputeScript) er
 		err := load.Client.ReportDispute(ctx, client.DisputeRequest{
 			Event:   load.event,
 			Payment: script.payment,
+			Dispute: sandbox.FirstDispute(script.payment),
 			State:   step.state,
 			Amount:  script.amount,
 		})

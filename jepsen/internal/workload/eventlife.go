@@ -38,6 +38,7 @@ type life struct {
 	seats    [lifeSeats]holdfast.SeatState
 	orders   map[holdfast.OrderID]*orderFacts
 	codeUses int
+	disputes holdfast.DisputeID // so far
 }
 
 // lifeSeats is the number of seats. The last two are for the press.
@@ -181,8 +182,9 @@ func (l *life) reseat(p purchase) {
 }
 
 func (l *life) dispute(p purchase) {
+	l.disputes++
 	for _, state := range []holdfast.DisputeState{holdfast.DisputeOpened, holdfast.DisputeWon} {
-		l.send(holdfast.OK, &command.Dispute{State: state, Amount: p.total(), Payment: p.payment()})
+		l.send(holdfast.OK, &command.Dispute{Dispute: l.disputes, State: state, Amount: p.total(), Payment: p.payment()})
 		l.order(p).Disputed = state == holdfast.DisputeOpened
 		l.verify()
 	}

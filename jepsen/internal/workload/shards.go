@@ -73,6 +73,7 @@ func (s *script) setUpOrganization() {
 			Webhook: organization.Webhook{ID: "hook", URL: "https://example.invalid"}},
 		&command.RecordDelivery{Organization: name, Webhook: "hook", Delivery: organization.Delivery{Message: "one"}},
 		&command.PutWebhook{Organization: name, Webhook: organization.Webhook{ID: "hook"}},
+		&command.PutPaymentAccount{Account: organization.PaymentAccount{Organization: name, ID: "acct_gone"}},
 		&command.PutPaymentMode{Mode: holdfast.ModeTest},
 		&command.PutRemoval{Removal: holdfast.Removal{Name: "gone", AtMs: 1}},
 	} {

@@ -1,20 +1,20 @@
 // The checkout: starts the payment, confirms it with the provider, and polls the server, which asks the provider itself.
 import { $, $$, announce, api, errorMessage, newKey, pause, retryAfter, t, undecided } from './live.js';
+import { mountStripe } from './stripeform.js';
 
 const root = $('#checkout'), data = root?.dataset, hold = data && `/api/v1/holds/${data.hold}`;
 const form = $('#pay'), direct = $('#pay-again'), secret = direct?.elements.client_secret.value;
 const returnURL = () => new URL(data.return || location.href, location.href).href;
 const newTab = $('#new-tab');
-let leavesPage, stripe, elements, started, idempotencyKey;
+let stripe, started, idempotencyKey, polls = 0;
 
-if (data?.provider === 'stripe' && (form || direct) && window.Stripe) {
-  stripe = window.Stripe(data.key);
-  const appearance = { theme: matchMedia('(prefers-color-scheme: dark)').matches ? 'night' : 'stripe' };
-  elements = stripe.elements(direct ? { clientSecret: secret, appearance }
-    : { mode: 'payment', amount: Number(data.amount), currency: data.currency, captureMethod: data.capture, paymentMethodTypes: data.methods.split(','), appearance });
-  const field = elements.create('payment');
-  if (newTab) field.on('change', e => { leavesPage = !['card', 'link', 'sepa_debit'].includes(e.value.type); });
-  field.mount('#payment-element');
+const cannotLoad = () => showError(t('The payment form could not be loaded. Your seats stay reserved: please load this page again.'));
+if (data?.provider === 'stripe' && (form || direct)) {
+  try {
+    stripe = mountStripe(data, secret, cannotLoad);
+  } catch {
+    cannotLoad();
+  }
 }
 
 // In a frame, a payment that leaves the page continues in a new tab. The form shows, in case the browser blocks the tab.
@@ -63,14 +63,6 @@ async function start() {
   return started = r.body;
 }
 
-async function confirmStripe(clientSecret) {
-  if (leavesPage) return openTab();
-  const { error } = await stripe.confirmPayment({
-    elements, clientSecret: direct ? undefined : clientSecret, confirmParams: { return_url: returnURL() }, redirect: 'if_required',
-  });
-  return error && error.type !== 'api_connection_error' ? error.message : '';
-}
-
 async function confirmSandbox(secret, method) {
   const form = new URLSearchParams({ key: data.key, client_secret: secret, payment_method: method, return_url: returnURL() });
   try {
@@ -78,39 +70,41 @@ async function confirmSandbox(secret, method) {
     const result = await r.json(), next = result.next_action?.redirect_to_url?.url;
     if (next && newTab) openTab(next);
     else if (next) location.assign(next);
-    return r.status === 402 || r.status === 400 ? result.error.message : '';
+    if (r.ok) return { outcome: 'sent' };
+    return r.status === 402 || r.status === 400 ? { outcome: 'refused', message: result.error.message } : { outcome: 'unknown' };
   } catch {
-    return ''; // a missing response is not a decline; the server checks the result
+    return { outcome: 'unknown' }; // a missing response is not a decline; the server checks the result
   }
 }
 
-async function awaitResult() {
-  announce(t('We are confirming your payment.'));
+// awaitResult asks the server until the payment has a result, or a newer call takes over.
+async function awaitResult(everyMs = 1500) {
+  const mine = ++polls;
   for (;;) {
     const r = await api('POST', data.confirm, {});
+    if (mine !== polls) return;
     if (r.body.order) return location.assign(r.body.url || `/o/${r.body.order}`);
     if (r.body.state === 'failed') started = idempotencyKey = null; // the attempt has ended; after a declined card it continues
     if (/failed|declined/.test(r.body.state)) return showError(r.body.message);
     if ([404, 409, 410].includes(r.status)) return location.reload();
-    await pause(retryAfter(r, 1500));
+    await pause(Math.max(retryAfter(r, everyMs), everyMs));
+    if (mine !== polls) return;
   }
 }
 
 form?.addEventListener('submit', async e => {
   if (['promo', 'prices', 'time'].includes(e.submitter?.value)) return;
-  if (data.provider === 'stripe' && !stripe) return;
   e.preventDefault();
+  if (data.provider === 'stripe' && !stripe) return cannotLoad();
   $$('input', form).forEach(input => input.removeAttribute('aria-invalid'));
   if (!form.reportValidity()) return;
   setBusy(true);
-  if (stripe) {
-    const { error } = await elements.submit();
-    if (error) return showError(error.message);
-  }
+  const checked = await stripe?.submit();
+  if (checked && checked.outcome !== 'sent') return showError(checked.message || unfinished());
   const b = await start();
   if (!b) return;
   // Stripe refuses payments whose methods differ from the form's.
-  if (stripe && b.payment_methods?.join() !== data.methods) return location.reload();
+  if (stripe && !b.order && b.payment_methods?.join() !== data.methods) return location.reload();
   if (b.order) return location.assign(b.url || `/o/${b.order}`);
   pay(b.client_secret, form.elements.payment_method?.value);
 });
@@ -121,13 +115,28 @@ if (update) {
   for (const select of $$('select[name^=type-], select[name^=extra-]')) select.addEventListener('change', () => form.requestSubmit(update));
 }
 
+const unfinished = () => t('The payment is not complete. Your seats stay reserved: press Pay to try again.');
+
 async function pay(secret, method) {
-  const error = stripe ? await confirmStripe(secret) : data.provider === 'sandbox' ? await confirmSandbox(secret, method) : '';
-  if (!error) return awaitResult();
+  polls++; // what an earlier press has left no longer counts
+  let result = { outcome: 'sent' };
+  if (stripe && newTab && stripe.leavesPage()) openTab();
+  else if (stripe) result = await stripe.confirm(secret, returnURL());
+  else if (data.provider === 'sandbox') result = await confirmSandbox(secret, method);
+  if (result.outcome === 'sent') {
+    announce(t('We are confirming your payment.'));
+    return awaitResult();
+  }
+  if (result.outcome !== 'refused') {
+    // The payment may still arrive, as from a scanned code. Another press continues it, and cannot charge twice.
+    showError(result.outcome === 'unfinished' ? unfinished() : t('The connection was lost. Your seats stay reserved: press Pay to try again. You are not charged twice.'));
+    return awaitResult(5000);
+  }
   // The shop explains a decline in the buyer's language, and says what to try.
-  const { state, message } = (await api('POST', data.confirm, {})).body;
+  const { state, message, order, url } = (await api('POST', data.confirm, {})).body;
+  if (order) return location.assign(url || `/o/${order}`); // an earlier press has paid after all
   if (state === 'failed') started = idempotencyKey = null;
-  showError(message || error);
+  showError(message || result.message);
 }
 
 $('#promo')?.addEventListener('keydown', e => {
@@ -154,8 +163,12 @@ if (number) {
 
 direct?.addEventListener('submit', e => {
   e.preventDefault();
+  if (data.provider === 'stripe' && !stripe) return cannotLoad();
   setBusy(true);
   pay(secret, direct.elements.payment_method?.value);
 });
 
-if (root && !form && !direct) awaitResult();
+if (root && !form && !direct) {
+  announce(t('We are confirming your payment.'));
+  awaitResult();
+}

@@ -1,0 +1,87 @@
+package dashboard
+
+import (
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/payment/accounts"
+	"github.com/holdfast-db/holdfast/internal/payment/stripe"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+// This file has the page on which an owner connects the organization's account at Stripe, and checks it before going live.
+
+type paymentsPage struct {
+	settingsForm
+	Accounts    []organizer.PaymentAccount
+	Selftest    *organizer.Selftest // of the checks that were just run
+	WebhookURL  string
+	Permissions []string
+	Events      []string
+}
+
+func (d *Dashboard) paymentsPage(req *request) error {
+	page := &paymentsPage{
+		WebhookURL:  d.PublicURL + accounts.WebhookPathOf(req.User.Organization),
+		Permissions: stripe.NeededPermissions(),
+		Events:      stripe.NeededEvents(),
+	}
+	page.Inputs = []*settingsInput{
+		{Name: "secret_key", Label: "Restricted key", Control: "password", Example: "rk_…"},
+		{Name: "webhook_secrets", Label: "Signing secret of the webhook", Control: "password", Example: "whsec_…"},
+		{Name: "publishable_key", Label: "Publishable key", Example: "pk_…"},
+		{Name: "methods", Label: "Ways to pay", Example: "card, paypal, ideal",
+			Hint: "By Stripe's names, and activated there. Without any, buyers pay by card, Apple Pay or Google Pay."},
+		{Name: "requests_per_second", Label: "Requests a second", Control: "numeric",
+			Hint: "Only if Stripe has raised your limit of 100."},
+	}
+	if req.Method == http.MethodPost {
+		done, err := d.changePayments(req, page)
+		if err != nil {
+			// The secrets are not sent back.
+			page.fill(url.Values{"publishable_key": req.PostForm["publishable_key"], "methods": req.PostForm["methods"],
+				"requests_per_second": req.PostForm["requests_per_second"]})
+			page.explain(req, err)
+		} else if done != "" {
+			return req.saved(done)
+		}
+	}
+	list, err := organizer.ListPaymentAccounts.Call(req.Context(), req.caller(), organizer.None{})
+	if err != nil {
+		return err
+	}
+	page.Accounts = list.Items
+	return req.renderStatus(page.status(), "payments", page)
+}
+
+// changePayments does what the form asks for. It returns a notice, or "" if the page shows the result.
+func (d *Dashboard) changePayments(req *request, page *paymentsPage) (string, error) {
+	value := func(name string) string { return strings.TrimSpace(req.PostFormValue(name)) }
+	words := func(name string) []string { return strings.Fields(strings.ReplaceAll(value(name), ",", " ")) }
+	switch value("action") {
+	case "check":
+		result, err := organizer.RunPaymentSelftest.Call(req.Context(), req.caller(),
+			organizer.SelftestRequest{Account: value("account")})
+		if err == nil {
+			page.Selftest = &result
+		}
+		return "", err
+	case "disconnect":
+		return "The keys are deleted.",
+			call(req, organizer.DisconnectPaymentAccount, organizer.PaymentAccountRef{Account: value("account")})
+	}
+	rate, err := strconv.ParseUint("0"+value("requests_per_second"), 10, 32)
+	if err != nil {
+		return "", apierror.Invalid("requests_per_second", "enter a whole number")
+	}
+	return "The account is connected. Now run its checks.", call(req, organizer.ConnectPaymentAccount, organizer.PaymentKeysRequest{
+		SecretKey:         value("secret_key"),
+		WebhookSecrets:    words("webhook_secrets"),
+		PublishableKey:    value("publishable_key"),
+		Methods:           words("methods"),
+		RequestsPerSecond: uint32(rate),
+	})
+}

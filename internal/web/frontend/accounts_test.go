@@ -1,0 +1,376 @@
+package frontend
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/payment/accounts"
+	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/stripe"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// twoSellers is a site without an account of its own, on which two organizations sell with theirs. Buyers and webhooks
+// come to an edge frontend, and two settlement frontends are behind it.
+type twoSellers struct {
+	*testing.T
+	g          *testCluster
+	store      *accounts.Store
+	edge       *testFrontend
+	behind     []*testFrontend
+	acme, bolt *seller
+}
+
+type seller struct {
+	*sandbox.Server
+	name  string
+	keys  organizer.PaymentKeysRequest
+	owner organizer.Caller
+	event holdfast.EventRef
+}
+
+func newTwoSellers(t *testing.T, cfg sandbox.Config) *twoSellers {
+	w := &twoSellers{T: t, g: newEmptyCluster(t, testcluster.Config{})}
+	w.g.cluster.SetWall(time.Now())
+	cfg.SecretKey = payment.NewSecret("sk_test_hidden")
+	cfg.PublishableKey = payment.NewSecret("pk_test_public")
+	cfg.ReadsPerSecond = 1000
+	cfg.WritesPerSecond = 1000
+	open := func(name string) *seller {
+		bank, err := sandbox.New(cfg.ForOrganization(name))
+		must(t, err)
+		t.Cleanup(func() { bank.Close() })
+		return &seller{Server: bank, name: name, keys: organizer.PaymentKeysRequest{SecretKey: "sk_test_hidden_" + name,
+			WebhookSecrets: []string{"whsec_hidden_" + name}, PublishableKey: "pk_test_public_" + name, RequestsPerSecond: 2000}}
+	}
+	w.acme = open("acme")
+	w.bolt = open("bolt")
+	c := w.g.client
+	w.store = &accounts.Store{Client: c, Vault: person.NewVault(person.RandomMasterKeys(), person.StoreOf(c)),
+		Stripe: stripe.Config{BaseURL: "http://bank", Transport: sandbox.HandlerTransport(sandbox.Accounts(w.acme.Server, w.bolt.Server))}}
+	info := checkout.ProviderInfo{Name: "sandbox", TestMode: true}
+	settles := func(cfg *Config) {
+		cfg.OwnAccounts = &checkout.OwnAccounts{Store: w.store, Info: info,
+			Worker: settlement.Config{Client: cfg.Client, Name: cfg.Name, Stats: &settlement.Stats{}}}
+	}
+	operations := operation.New(operation.Config{DataClient: c, Payments: operation.Payments{Accounts: w.store}})
+	t.Cleanup(operations.Close)
+	for _, s := range []*seller{w.acme, w.bolt} {
+		user := holdfast.User{Organization: s.name, Mail: "owner@example.org", Role: holdfast.RoleOwner}
+		must(t, conn.Of(c).SubmitToDirectory(t.Context(), &command.PutUser{User: user}))
+		s.owner = operations.As([]holdfast.User{user}, "")
+		for err := error(holdfast.Unavailable); err != nil; { // the sandbox may have faults
+			if _, err = organizer.ConnectPaymentAccount.Call(t.Context(), s.owner, s.keys); !errors.Is(err, holdfast.Unavailable) {
+				must(t, err)
+			}
+		}
+		s.event = w.g.load(eventspec.Spec{Name: s.name + "-night", Organization: s.name, Currency: "eur",
+			Tiers:        []eventspec.Tier{{Name: "one", PriceMinor: 5000}},
+			Sections:     []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 100}},
+			PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_" + s.name}})
+	}
+	first := w.g.serve(settles, withoutLimits)
+	second := w.g.serve(settles, withoutLimits)
+	w.behind = []*testFrontend{first, second}
+	w.edge = w.g.serveEdge(info, first.base, second.base)
+	for _, s := range []*seller{w.acme, w.bolt} {
+		must(t, s.AddEndpoint(sandbox.Endpoint{URL: w.edge.base + accounts.WebhookPathOf(s.name),
+			Secret: payment.NewSecret(s.keys.WebhookSecrets[0])}))
+		for _, f := range []*testFrontend{first, second, w.edge} {
+			until(t, "the frontend has the account", func() bool {
+				p := f.accounts.ByID("acct_" + s.name)
+				return p != nil && p.ProviderInfo().PublishableKey == s.keys.PublishableKey
+			})
+		}
+	}
+	return w
+}
+
+// begin holds a place, and tries a few times to begin its payment. It returns "" if that fails.
+func (w *twoSellers) begin(s *seller) payment.Ref {
+	b := newBrowser(w.T)
+	held := b.api(w.edge, "POST", "/api/v1/events/"+s.event.Name+"/holds", map[string]any{"general": map[string]any{"count": 1}})
+	h := held.want(201).hold()
+	for range 5 {
+		if answer := b.requestCheckout(w.edge, h, annsDetails); answer.status == 200 {
+			var c checkouthttp.CheckoutResponse
+			answer.into(&c)
+			if c.PublishableKey != s.keys.PublishableKey {
+				w.Errorf("a buyer of %s got the key %s", s.name, c.PublishableKey)
+			}
+			id, _, _ := strings.Cut(c.ClientSecret, "_secret_")
+			return payment.Ref(id)
+		}
+	}
+	return ""
+}
+
+// buy is begin, and then pays. Only the webhook tells the site.
+func (w *twoSellers) buy(s *seller) payment.Ref {
+	ref := w.begin(s)
+	if ref != "" {
+		if err := s.Act(ref, sandbox.ActConfirm, sandbox.ActArguments{Method: "pm_card_visa"}); err != nil {
+			w.Error(err)
+		}
+	}
+	return ref
+}
+
+// awaitBooks waits until the organization's books and its account both have this much.
+func (w *twoSellers) awaitBooks(s *seller, capturedMinor int64) {
+	w.Helper()
+	until(w.T, "the books of "+s.name+" equal its account's", func() bool {
+		w.g.cluster.Advance(50 * time.Millisecond)
+		s.Advance(50 * time.Millisecond)
+		books, err := w.g.client.Payments(w.Context(), s.event)
+		atProvider := int64(0)
+		for _, p := range s.Payments() {
+			if key, _ := payment.ParseKey(p.Key); key.Event != s.event.ID {
+				w.Fatalf("the account of %s has the payment %+v", s.name, p)
+			}
+			atProvider += p.CapturedMinor
+		}
+		return err == nil && books.Ledger.Captured == capturedMinor && atProvider == capturedMinor
+	})
+}
+
+func TestTwoOrganizationsSellAtOnceUnderFaults(t *testing.T) {
+	w := newTwoSellers(t, sandbox.Config{
+		FaultsPerMille: map[sandbox.FaultKind]uint32{sandbox.Down: 30, sandbox.ErrorBefore: 30, sandbox.ErrorAfter: 30, sandbox.DropAfter: 30},
+		Webhooks:       sandbox.Webhooks{Spread: 200 * time.Millisecond, DuplicatesPerMille: 200},
+	})
+	var mu sync.Mutex
+	paid := map[*seller]int64{}
+	rush := func() {
+		var buyers sync.WaitGroup
+		for range 8 {
+			for _, s := range []*seller{w.acme, w.bolt} {
+				buyers.Go(func() {
+					if w.buy(s) != "" {
+						mu.Lock()
+						defer mu.Unlock()
+						paid[s] += 5000
+					}
+				})
+			}
+		}
+		buyers.Wait()
+	}
+	rush()
+	// The key is revoked while captures are pending, and one buyer pays after that.
+	late := w.begin(w.bolt)
+	w.bolt.SetAccount(sandbox.AccountSettings{KeyRevoked: true})
+	must(t, w.bolt.Act(late, sandbox.ActConfirm, sandbox.ActArguments{Method: "pm_card_visa"}))
+	paid[w.bolt] += 5000
+	before := maps.Clone(paid)
+	w.g.cluster.StepDown()
+	rush()
+	if paid[w.bolt] != before[w.bolt] || paid[w.acme] < before[w.acme]+7*5000 {
+		t.Errorf("with its key revoked, bolt has taken %d, and acme %d", paid[w.bolt]-before[w.bolt], paid[w.acme]-before[w.acme])
+	}
+	w.awaitBooks(w.acme, paid[w.acme])
+	w.bolt.SetAccount(sandbox.AccountSettings{})
+	w.awaitBooks(w.bolt, paid[w.bolt])
+}
+
+// An account whose provider accepts requests and never answers uses up only its own room.
+func TestHangingAccountDelaysNoOther(t *testing.T) {
+	w := newTwoSellers(t, sandbox.Config{})
+	must(t, w.bolt.SetFaults(sandbox.Fault{Kind: sandbox.Silent}))
+	hanging := w.edge.accounts.ByID("acct_bolt").(*checkout.LimitedPayments).Buyers
+	ctx, cancel := context.WithCancel(t.Context())
+	var waiting sync.WaitGroup
+	defer waiting.Wait()
+	defer cancel()
+	for i := range hanging.CallsMax + 1 {
+		waiting.Go(func() {
+			_, _ = w.edge.accounts.ByID("acct_bolt").GetOrCreate(ctx, checkout.Attempt{Event: w.bolt.event, Hold: holdfast.HoldID{byte(i), 1},
+				Number: 1, Amount: holdfast.Money{AmountMinor: 5000, Currency: "eur"}, EarliestStart: time.Now()})
+		})
+	}
+	until(t, "the account has no room left", func() bool { return hanging.Refused() > 0 })
+	w.buy(w.acme)
+	w.awaitBooks(w.acme, 5000)
+}
+
+// postWebhook posts an event as Stripe does, and returns the status of the answer.
+func postWebhook(t *testing.T, address, secret string, event any) int {
+	body, err := json.Marshal(event)
+	must(t, err)
+	mac := hmac.New(sha256.New, []byte(secret))
+	now := time.Now().Unix()
+	fmt.Fprintf(mac, "%d.%s", now, body)
+	r, err := http.NewRequestWithContext(t.Context(), "POST", address, strings.NewReader(string(body)))
+	must(t, err)
+	r.Header.Set("Stripe-Signature", fmt.Sprintf("t=%d,v1=%x", now, mac.Sum(nil)))
+	answer, err := http.DefaultClient.Do(r)
+	must(t, err)
+	answer.Body.Close()
+	return answer.StatusCode
+}
+
+// The holder of an account knows its webhook's secret, and can write any key on its payments.
+func TestWebhookOfOneAccountChangesNothingOfAnother(t *testing.T) {
+	w := newTwoSellers(t, sandbox.Config{Webhooks: sandbox.Webhooks{LostPerMille: 1000}})
+	victim := w.buy(w.acme)
+	key, err := payment.ParseKey(w.acme.Payments()[0].Key)
+	must(t, err)
+	bolt, err := w.store.Find(t.Context(), "acct_bolt")
+	must(t, err)
+	twin, err := bolt.Provider.Create(t.Context(),
+		payment.CreateRequest{Key: key, Amount: holdfast.Money{AmountMinor: 5000, Currency: "eur"}, FirstSentAt: time.Now()})
+	must(t, err)
+	must(t, w.bolt.Act(twin.Ref, sandbox.ActCancel, sandbox.ActArguments{}))
+	post := func(to, by *seller, ref payment.Ref) int {
+		return postWebhook(t, w.edge.base+accounts.WebhookPathOf(to.name), by.keys.WebhookSecrets[0], map[string]any{
+			"type": "payment_intent.canceled", "data": map[string]any{"object": map[string]any{"id": ref}}})
+	}
+	statuses := fmt.Sprint(post(w.acme, w.bolt, victim), post(w.bolt, w.bolt, victim), post(w.bolt, w.bolt, twin.Ref))
+	h, err := w.g.client.GetHold(t.Context(), w.acme.event, key.Hold)
+	if err != nil || h.State != holdfast.HoldPaying || statuses != "400 204 204" {
+		t.Errorf("the webhooks got %s, and the hold is %s: %v", statuses, h.State, err)
+	}
+	post(w.acme, w.acme, victim)
+	w.awaitBooks(w.acme, 5000)
+}
+
+func TestKeysOfAnAccountAreCheckedAndNeverComeBack(t *testing.T) {
+	w := newTwoSellers(t, sandbox.Config{})
+	var seen []any
+	for field, change := range map[string]func(*organizer.PaymentKeysRequest){
+		"secret_key: Stripe does not accept": func(k *organizer.PaymentKeysRequest) { k.SecretKey = "sk_test_hidden_wrong" },
+		"secret_key: another organization":   func(k *organizer.PaymentKeysRequest) { *k = w.bolt.keys },
+		"secret_key: this is a publishable":  func(k *organizer.PaymentKeysRequest) { k.SecretKey = k.PublishableKey },
+		"webhook_secrets":                    func(k *organizer.PaymentKeysRequest) { k.WebhookSecrets = []string{"hidden"} },
+		"publishable_key":                    func(k *organizer.PaymentKeysRequest) { k.PublishableKey = k.SecretKey },
+		"methods: sepa_debit keeps seats":    func(k *organizer.PaymentKeysRequest) { k.Methods = []string{"sepa_debit"} },
+	} {
+		keys := w.acme.keys
+		change(&keys)
+		_, err := organizer.ConnectPaymentAccount.Call(t.Context(), w.acme.owner, keys)
+		if !errors.Is(err, holdfast.Invalid) || !strings.Contains(err.Error(), field) {
+			t.Errorf("want %q, got %v", field, err)
+		}
+		seen = append(seen, err)
+	}
+	_, err := organizer.ConnectPaymentAccount.Call(t.Context(), w.acme.owner, w.acme.keys) // a repeat adds no account
+	must(t, err)
+	list, err := organizer.ListPaymentAccounts.Call(t.Context(), w.acme.owner, organizer.None{})
+	must(t, err)
+	audit, err := organizer.ListAudit.Call(t.Context(), w.acme.owner, organizer.ListRequest{})
+	must(t, err)
+	stored, err := w.store.Stored(t.Context(), "")
+	must(t, err)
+	text := fmt.Sprintf("%+v %+v %+v %s", seen, list, audit, stored[0].Keys)
+	if strings.Contains(text, "hidden") || len(list.Items) != 1 || !strings.Contains(fmt.Sprint(audit), "acct_acme") {
+		t.Errorf("an owner or a node sees %q", text)
+	}
+
+	_, err = organizer.DisconnectPaymentAccount.Call(t.Context(), w.acme.owner, organizer.PaymentAccountRef{Account: "acct_bolt"})
+	if err == nil {
+		t.Error("acme has disconnected the account of bolt")
+	}
+	_, err = organizer.DisconnectPaymentAccount.Call(t.Context(), w.acme.owner, organizer.PaymentAccountRef{Account: "acct_acme"})
+	must(t, err)
+	for _, f := range w.behind {
+		until(t, "the frontend has dropped the account", func() bool { return f.accounts.ByID("acct_acme") == nil })
+	}
+	if ref := w.begin(w.acme); ref != "" {
+		t.Errorf("a buyer can pay %s into an account that is disconnected", ref)
+	}
+}
+
+// stripeFixtures returns Stripe's own examples of its objects, from the module of stripe-mock.
+func stripeFixtures(t *testing.T) map[string]map[string]any {
+	out, err := exec.Command("go", "mod", "download", "-json", "github.com/stripe/stripe-mock").Output()
+	must(t, err)
+	var module struct{ Dir string }
+	must(t, json.Unmarshal(out, &module))
+	raw, err := os.ReadFile(filepath.Join(module.Dir, "embedded", "openapi", "fixtures3.json"))
+	must(t, err)
+	var fixtures struct{ Resources map[string]map[string]any }
+	must(t, json.Unmarshal(raw, &fixtures))
+	return fixtures.Resources
+}
+
+// Stripe's fixtures go to a frontend as whole and as thin events. As they are, they belong to no order. With the ids of
+// a payment, they sell its ticket and report its dispute and its failed refund.
+func TestStripeFixturesAsWebhooks(t *testing.T) {
+	fixtures := stripeFixtures(t)
+	for _, thin := range []bool{false, true} {
+		w := newTwoSellers(t, sandbox.Config{Webhooks: sandbox.Webhooks{LostPerMille: 1000}})
+		post := func(eventType, kind string, changes map[string]any) {
+			t.Helper()
+			object := maps.Clone(fixtures[kind])
+			maps.Copy(object, changes)
+			event := maps.Clone(fixtures["event"])
+			event["type"] = eventType
+			event["data"] = map[string]any{"object": object}
+			if thin {
+				event = map[string]any{"id": event["id"], "object": "v2.core.event", "type": "v1." + eventType, "livemode": false,
+					"created": "2026-12-01T10:00:00.000Z", "related_object": map[string]any{"id": object["id"], "type": kind}}
+			}
+			if status := postWebhook(t, w.edge.base+accounts.WebhookPathOf("acme"), w.acme.keys.WebhookSecrets[0], event); status != 204 {
+				t.Errorf("%s, thin %v: status %d", eventType, thin, status)
+			}
+		}
+		for _, eventType := range stripe.NeededEvents() {
+			parts := strings.Split(eventType, ".")
+			post(eventType, parts[len(parts)-2], nil)
+		}
+		post("plan.created", "plan", nil)
+
+		ref := w.buy(w.acme)
+		post("payment_intent.amount_capturable_updated", "payment_intent", map[string]any{"id": ref})
+		w.awaitBooks(w.acme, 5000)
+		books := func() holdfast.Payment {
+			all, err := w.g.client.Payments(t.Context(), w.acme.event)
+			must(t, err)
+			return all.Payments[0]
+		}
+		newest := func(kind string) map[string]any {
+			answer := httptest.NewRecorder()
+			r := httptest.NewRequest("GET", "/v1/"+kind+"s?payment_intent="+string(ref), nil)
+			r.SetBasicAuth(w.acme.keys.SecretKey, "")
+			w.acme.Handler().ServeHTTP(answer, r)
+			var list struct{ Data []struct{ ID string } }
+			must(t, json.Unmarshal(answer.Body.Bytes(), &list))
+			return map[string]any{"id": list.Data[0].ID, "payment_intent": ref}
+		}
+		must(t, conn.Of(w.g.client).Send(t.Context(), w.acme.event, &command.Refund{Order: books().Order, NoTickets: true,
+			Amount: holdfast.Money{AmountMinor: 100, Currency: "eur"}, Reason: holdfast.RefundOrganizer}))
+		until(t, "the refund is made", func() bool { return books().Ledger.Refunded == 100 })
+		must(t, w.acme.Act(ref, sandbox.ActFailRefunds, sandbox.ActArguments{}))
+		post("charge.refund.updated", "refund", newest("refund"))
+		must(t, w.acme.Act(ref, sandbox.ActInquire, sandbox.ActArguments{}))
+		post("charge.dispute.created", "dispute", newest("dispute"))
+		if p := books(); p.Ledger.Refunded != 0 || len(p.Disputes) != 1 || p.Disputes[0].State != holdfast.DisputeInquiry {
+			t.Errorf("thin %v: the payment is %+v", thin, p)
+		}
+	}
+}
