@@ -65,6 +65,10 @@ func TestServeAnOrganizationWithItsOwnLook(t *testing.T) {
 	o.fill("name", "web shop")
 	o.press("form.card > button", "Copy your new key")
 	o.look("api-keys")
+	o.press(`nav a[href*="/payments"]`, "Run the checks")
+	o.look("payments")
+	o.press(`[value=check]`, "3-D Secure")
+	o.look("payment-checks")
 
 	o.press(`nav a[href*="/people"]`, "Invite a colleague")
 	o.fill("mail", "sam@example.org")
