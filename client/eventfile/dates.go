@@ -64,7 +64,7 @@ func (f *File) Events() []eventspec.Spec {
 	var all []eventspec.Spec
 	for _, d := range f.Dates {
 		s := withSeats(f.Spec, d.Allocations)
-		s.Name = cmp.Or(d.Name, dateName(&f.Spec, d.Starts))
+		s.Name = cmp.Or(d.Name, f.freeName(d.Starts, nil))
 		s.Details.Show = f.Spec.ShowName()
 		s.Details.Doors = d.Doors
 		s.Details.Starts = d.Starts
@@ -75,11 +75,27 @@ func (f *File) Events() []eventspec.Spec {
 	return all
 }
 
-// dateName returns a name such as hamlet-2027-03-12-1930.
-func dateName(show *eventspec.Spec, starts eventspec.LocalTime) string {
-	suffix := timezone.In(starts.UnixMs, show.TimeZone.Name).Format("-2006-01-02-1504")
-	name := cmp.Or(asName(show.ShowName()), show.Name)
-	return name[:min(len(name), holdfast.NameBytesMax-len(suffix))] + suffix
+// NameNewDates gives each date without a name one that is not among the taken ones. It is then a new date, even if one
+// that was cancelled has the same start.
+func (f *File) NameNewDates(taken []string) {
+	for i, d := range f.Dates {
+		f.Dates[i].Name = cmp.Or(d.Name, f.freeName(d.Starts, taken))
+	}
+}
+
+// freeName returns a name such as hamlet-2027-03-12-1930. It gets a number if it is taken, or belongs to a date of the
+// file that starts at another time by now.
+func (f *File) freeName(starts eventspec.LocalTime, taken []string) string {
+	show := cmp.Or(asName(f.Spec.ShowName()), f.Spec.Name)
+	at := timezone.In(starts.UnixMs, f.Spec.TimeZone.Name).Format("-2006-01-02-1504")
+	for n, suffix := 2, at; ; n++ {
+		name := show[:min(len(show), holdfast.NameBytesMax-len(suffix))] + suffix
+		hasMoved := func(d DateSpec) bool { return d.Name == name && d.Starts.UnixMs != starts.UnixMs }
+		if !slices.Contains(taken, name) && !slices.ContainsFunc(f.Dates, hasMoved) {
+			return name
+		}
+		suffix = fmt.Sprint(at, "-", n)
+	}
 }
 
 // asName returns the name of a show if an event could have it too, and otherwise "".

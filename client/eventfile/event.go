@@ -119,6 +119,8 @@ type HoldRules struct {
 type Tier struct {
 	// Name of the price category.
 	Name string `yaml:"name,omitempty" jsonschema:"required" example:"Stalls"`
+	// One line about it, which buyers read if the event has no numbered seats.
+	Description string `yaml:"description,omitempty" example:"Entry on all three days"`
 	// Price of a seat with all decimals of the currency, or none.
 	Price Price `yaml:"price,omitempty" or:"price_minor" example:"49.00"`
 	// The price in the smallest unit of the currency, instead of `price`.
@@ -185,7 +187,7 @@ func Describe(spec *eventspec.Spec) Event {
 }
 
 func (f *reader) readTier(in Tier, field string) {
-	t := eventspec.Tier{Name: in.Name, PriceMinor: in.PriceMinor}
+	t := eventspec.Tier{Name: in.Name, Description: in.Description, PriceMinor: in.PriceMinor}
 	if in.Price != "" {
 		t.PriceMinor = f.price(in.Price, field+".price")
 	}

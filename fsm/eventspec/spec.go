@@ -99,6 +99,8 @@ type Tier struct {
 	PerOrderMax uint8 `cbor:"4,keyasint,omitzero"`
 	// Removed during the sale, but kept so that tier indexes stay valid.
 	Removed bool `cbor:"5,keyasint,omitzero"`
+	// Description is one line that buyers read in the ticket list, of at most DetailMax characters.
+	Description string `cbor:"6,keyasint,omitzero"`
 }
 
 // Section is a part of the venue: rows of numbered seats, or general admission.
@@ -113,6 +115,11 @@ type Section struct {
 
 // General reports whether the section is general admission.
 func (s *Section) General() bool { return len(s.Rows) == 0 }
+
+// HasSeats reports whether any section has numbered seats.
+func (s *Spec) HasSeats() bool {
+	return slices.ContainsFunc(s.Sections, func(section Section) bool { return !section.General() })
+}
 
 // A Row is a row of seats. In the simplest case, its seats are adjacent and their numbers count up from First.
 type Row struct {
@@ -246,6 +253,9 @@ func (s *Spec) validateFields() error {
 	for i, t := range s.Tiers {
 		field := fmt.Sprintf("tiers[%d]", i)
 		if err := validUnique(field+".name", t.Name, names); err != nil {
+			return err
+		}
+		if err := validDetail(field+".description", t.Description); err != nil {
 			return err
 		}
 	}

@@ -52,6 +52,7 @@ type Look struct {
 
 	Welcome, OrderNote, Signature, Footer string
 	Links                                 []Link
+	TermsURL                              string // is among Links too
 }
 
 // Brand is an organization's profile with its translations. It does not change. A nil Brand is the default look, and
@@ -85,6 +86,7 @@ func (b *Brand) newLook(theme Theme, l *locale.Locale) *Look {
 	look := &Look{Name: cmp.Or(p.Name, theme.Name, "holdfast"), Named: p.Name+theme.Name != "", Mail: p.Mail,
 		Colour: cmp.Or(p.Colour, theme.Colour), LogoURL: LogoPath(b.Organization, p.Logo), Logo: p.Logo,
 		Welcome: p.Welcome, OrderNote: p.OrderNote, Signature: p.Signature, Footer: cmp.Or(p.Footer, theme.Footer)}
+	look.TermsURL = p.TermsURL
 	look.StyleURL = stylePath(look.Colour, p.Logo.Ink)
 	for _, link := range []Link{
 		{l.Text("Imprint"), p.ImprintURL}, {l.Text("Privacy policy"), p.PrivacyURL}, {l.Text("Terms"), p.TermsURL},

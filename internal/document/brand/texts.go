@@ -32,6 +32,9 @@ func EventTexts(s *eventspec.Spec) []Text {
 		{"Address", &d.Venue.Address}, {"Contact", &d.Contact.Name}, {"Fee", &s.PaymentRules.FeeName}}
 	addAll(&all, "Performer", &d.Performers, func(name *string) *string { return name })
 	addAll(&all, "Price category", &s.Tiers, func(t *eventspec.Tier) *string { return &t.Name })
+	for i := range s.Tiers {
+		all = append(all, Text{"About a price category", &s.Tiers[i].Description})
+	}
 	addAll(&all, "Price type", &s.Prices.Types, func(t *eventspec.PriceType) *string { return &t.Name })
 	addAll(&all, "Price step", &s.Prices.Steps, func(t *eventspec.PriceStep) *string { return &t.Name })
 	addAll(&all, "Phase", &s.Phases, func(p *eventspec.Phase) *string { return &p.Name })
@@ -51,6 +54,10 @@ const useAnswer = "Answer"
 func (b *Brand) PrintedTexts(spec *eventspec.Spec) []string {
 	printed := *spec
 	printed.Details.Description = ""
+	printed.Tiers = slices.Clone(spec.Tiers)
+	for i := range printed.Tiers {
+		printed.Tiers[i].Description = ""
+	}
 	printed.Phases = nil
 	printed.Shapes = nil
 	printed.Prices.Steps = nil

@@ -52,7 +52,7 @@ func NewBill(spec *eventspec.Spec, layout *eventspec.Layout, tickets []holdfast.
 		g := group{t.Tier, t.Type, t.Amounts.PriceMinor}
 		if !slices.Contains(groups, g) {
 			groups = append(groups, g)
-			bill.LineItems = append(bill.LineItems, LineItem{Text: ticketText(spec, t.Tier, layout.PriceType(t.Type))})
+			bill.LineItems = append(bill.LineItems, LineItem{Text: TicketText(spec, t.Tier, layout.PriceType(t.Type))})
 		}
 		price := totalAlone(t, orderFee) - t.Amounts.DiscountMinor
 		if sameFees {
@@ -126,9 +126,9 @@ func soldWithFeesOf(spec *eventspec.Spec, tickets []holdfast.Ticket, orderFee ho
 		})
 }
 
-// ticketText returns a label for tickets. It includes the tier and the price type where these are needed to distinguish
+// TicketText returns a label for tickets. It includes the tier and the price type where these are needed to distinguish
 // the tickets from the event's other tickets.
-func ticketText(spec *eventspec.Spec, tier holdfast.TierIndex, priceType string) string {
+func TicketText(spec *eventspec.Spec, tier holdfast.TierIndex, priceType string) string {
 	switch {
 	case int(tier) >= len(spec.Tiers),
 		len(spec.Tiers) == 1 && priceType == "": // the caller may not know a new tier yet

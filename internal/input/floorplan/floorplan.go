@@ -232,12 +232,17 @@ func (p *Plan) measure() {
 // stageNames are the texts by which plans name what the audience looks at.
 var stageNames = []string{"stage", "bühne", "screen", "leinwand", "field", "pitch", "court", "spielfeld", "ring"}
 
+// IsStage reports whether the text of a shape names what the audience looks at. Plans also space out the letters.
+func IsStage(text string) bool {
+	return slices.Contains(stageNames, strings.ToLower(strings.ReplaceAll(text, " ", "")))
+}
+
 // findStage marks the shape that is named like a stage, or else the largest one that has a name.
 func (p *Plan) findStage() {
 	var stage *Shape
 	for i := range p.Shapes {
 		s := &p.Shapes[i]
-		if slices.Contains(stageNames, strings.ToLower(s.Text)) {
+		if IsStage(s.Text) {
 			stage = s
 			break
 		}

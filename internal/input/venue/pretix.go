@@ -61,6 +61,9 @@ type pretixArea struct {
 // SECTION/ROW or SECTION/ROW/SEAT.
 const planKey = "/"
 
+// zoneOrderKey is the detail of the whole plan that lists its sections in their order in pretix, if that is another.
+const zoneOrderKey = "zone_order"
+
 func rowKey(sec *eventspec.Section, row *eventspec.Row) string { return sec.Name + "/" + row.Label }
 
 // ImportPretix converts a pretix seating plan and writes it to out. pretix has no marker for wheelchair spaces and
@@ -92,8 +95,9 @@ func ImportPretix(in io.Reader, access map[string]eventspec.SeatAccess, out *eve
 		}
 	}
 	zones, _ := raw["zones"].([]any)
-	alone := object{} // zones without seats, keyed by their index in the list of zones
-	var sections []object
+	alone := object{}             // zones without seats, keyed by their index in the list of zones
+	zoneOf := map[string]object{} // by the name of its section
+	var drawn []any               // the names of the sections, in the order of the file
 	for i, z := range typed.Zones {
 		sec := p.section(cmp.Or(z.Name, fmt.Sprintf("Zone %d", i+1)), z.Position, z.Rows)
 		for _, a := range z.Areas {
@@ -104,13 +108,20 @@ func ImportPretix(in io.Reader, access map[string]eventspec.SeatAccess, out *eve
 			alone[strconv.Itoa(i)] = zone
 		} else {
 			p.plan.Spec.Sections = append(p.plan.Spec.Sections, sec)
-			sections = append(sections, zone)
+			zoneOf[sec.Name] = zone
+			drawn = append(drawn, sec.Name)
 		}
 	}
 	if len(p.errs) > 0 {
 		return joinErrors(p.errs)
 	}
-	p.keepDetails(raw, sections, alone)
+	if !sortByStage(&p.plan.Spec) {
+		out.Warn("no area is labelled as the stage, so the best seats are those that come first in the file")
+	}
+	if !slices.EqualFunc(drawn, p.plan.Spec.Sections, func(name any, s eventspec.Section) bool { return name == s.Name }) {
+		raw[zoneOrderKey] = drawn
+	}
+	p.keepDetails(raw, zoneOf, alone)
 	for _, sec := range p.plan.Spec.Sections {
 		if err := out.WriteSection(sec); err != nil {
 			return err
@@ -237,7 +248,7 @@ func (a *pretixArea) shape(origin position) eventspec.Shape {
 }
 
 // keepDetails saves the fields of the original pretix plan that an export could not otherwise reproduce.
-func (p *pretixImport) keepDetails(raw object, sections []object, alone object) {
+func (p *pretixImport) keepDetails(raw object, zoneOf map[string]object, alone object) {
 	keep := func(key string, original, exported object, without string) {
 		details := eventfile.PretixFields{}
 		for name, value := range original {
@@ -256,15 +267,17 @@ func (p *pretixImport) keepDetails(raw object, sections []object, alone object) 
 		}
 		p.plan.Pretix[planKey]["zones"] = alone
 	}
-	for i, zone := range sections {
+	isRow := func(original any, row eventspec.Row) bool { return toObject(original)["row_number"] == row.Label }
+	for i := range p.plan.Spec.Sections {
 		sec := &p.plan.Spec.Sections[i]
+		zone := zoneOf[sec.Name]
 		rows, _ := zone["rows"].([]any)
-		if len(rows) == len(sec.Rows) {
+		if slices.EqualFunc(rows, sec.Rows, isRow) {
 			keep(sec.Name, zone, zoneObject(sec), "rows")
 			for j := range sec.Rows {
 				keep(rowKey(sec, &sec.Rows[j]), toObject(rows[j]), rowObject(&sec.Rows[j]), "seats")
 			}
-		} else { // some rows were merged, or are empty
+		} else { // some rows were merged or moved, or are empty
 			keep(sec.Name, merge(maps.Clone(zone), object{"rows": withSeatCounts(rows)}), zoneObject(sec), "")
 		}
 		for j, part := range rowParts(p.plan, sec) {
@@ -399,8 +412,12 @@ func ExportPretix(plan *eventfile.Plan, out io.Writer) (general []string, err er
 	details := plan.Pretix
 	var zones []any
 	used := map[any]bool{} // the set of categories that have at least one seat
-	for i := range spec.Sections {
-		sec := &spec.Sections[i]
+	order, _ := details[planKey][zoneOrderKey].([]any)
+	sections := slices.SortedStableFunc(slices.Values(spec.Sections), func(a, b eventspec.Section) int {
+		return cmp.Compare(slices.Index(order, any(a.Name)), slices.Index(order, any(b.Name)))
+	})
+	for i := range sections {
+		sec := &sections[i]
 		if sec.General() {
 			general = append(general, sec.Name)
 			continue
@@ -423,6 +440,7 @@ func ExportPretix(plan *eventfile.Plan, out io.Writer) (general []string, err er
 		zones = append(zones, merge(merge(zoneObject(sec), details[sec.Name]), object{"rows": rows}))
 	}
 	whole := merge(object{"name": plan.Name, "size": extent(spec)}, details[planKey])
+	delete(whole, zoneOrderKey)
 	alone := toObject(whole["zones"])
 	for i := 0; len(alone) > 0 && i <= len(zones); i++ {
 		if zone, ok := alone[strconv.Itoa(i)]; ok {

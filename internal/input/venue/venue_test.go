@@ -236,3 +236,30 @@ func TestRowsInSeveralPartsSurvive(t *testing.T) {
 		t.Errorf("after a row was removed:\n%s", exported.Bytes())
 	}
 }
+
+func TestRowsNearTheStageComeFirst(t *testing.T) {
+	row := func(label string, y int) string {
+		return fmt.Sprintf(`{"row_number": %q, "position": {"x": 0, "y": %d}, "seats": [
+			{"seat_number": "1", "seat_guid": %[1]q, "position": {"x": 50, "y": 0}, "category": "A"}]}`, label, y)
+	}
+	text := `{"name": "x", "size": {"width": 300, "height": 600}, "categories": [{"name": "A"}], "zones": [
+		{"name": "Balcony", "position": {"x": 0, "y": 0}, "rows": [` + row("K", 100) + `]},
+		{"name": "Stalls", "position": {"x": 0, "y": 0}, "rows": [` + row("G", 380) + "," + row("E", 440) + "," + row("F", 410) + `],
+		"areas": [{"shape": "rectangle", "position": {"x": 0, "y": 500}, "rectangle": {"width": 200, "height": 80},
+			"text": {"text": "S T A G E"}}]}]}`
+	file, plan := importPretix(t, text, nil)
+	var order string
+	for _, section := range plan.Spec.Sections {
+		for _, row := range section.Rows {
+			order += row.Label
+		}
+	}
+	if order != "EFGK" {
+		t.Errorf("the rows are in the order %s", order)
+	}
+	var exported bytes.Buffer
+	_, err := ExportPretix(plan, &exported)
+	if err != nil || !reflect.DeepEqual(parsed(t, exported.Bytes()), parsed(t, []byte(text))) {
+		t.Errorf("%v, exported:\n%s\nfrom:\n%s", err, exported.Bytes(), file)
+	}
+}

@@ -133,3 +133,20 @@ func TestPayingOutForACancelledDateLeavesTheOtherTicketsValid(t *testing.T) {
 			lacks("yourself")
 	}
 }
+
+func TestADateCanTakeTheTimeOfACancelledOrPostponedOne(t *testing.T) {
+	s := newSite(t)
+	owner := s.as(holdfast.RoleOwner)
+	addDates(owner)
+	const thirdDate = "gala-2041-03-14-1500"
+	owner.post("/dashboard/events/"+secondDate+"/date/cancel", "confirm", secondDate).want(200)
+	details := "/dashboard/events/gala/edit/details"
+	owner.form(details).send("dates["+thirdDate+"].starts", "2041-04-01T15:00").confirm()
+	for _, starts := range []string{"2041-03-13T19:30", "2041-03-14T15:00"} {
+		owner.form(details).send("add", "dates").send("dates[#1].starts", starts).confirm()
+	}
+	owner.get("/dashboard/events/gala/dates").want(200, secondDate+"-2", thirdDate+"-2")
+
+	// What is shared names the show, from whichever date it is taken.
+	owner.get("/dashboard/events/"+thirdDate+"/edit/publish").want(200, "/e/gala<")
+}

@@ -177,6 +177,15 @@ func (e *editor) submit(req *request) (saved bool) {
 			slices.Sorted(slices.Values(append(e.surprises, eventfile.Surprises(&file.Spec)...))))
 	}
 	file.SkipDefaults = eventfile.AllDefaults() // what was emptied in the form stays empty
+	if err := req.loadDates(); err != nil {
+		e.FailAt(req.objection(err))
+		return false
+	}
+	var taken []string
+	for _, date := range req.Dates {
+		taken = append(taken, date.Event.Name)
+	}
+	file.NameNewDates(taken) // the form has the name of every date that exists
 	e.Review, err = req.apply(file, e.version, e.Step == eventform.ReplaceHall)
 	if err != nil {
 		e.FailAt(req.objection(err))

@@ -3,7 +3,9 @@ package dashboard
 import (
 	"cmp"
 	"fmt"
+	"html"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -108,19 +110,19 @@ func (d *Dashboard) deleteDraft(req *request) error {
 	return nil
 }
 
-// ShopURL returns the address of the event's page for buyers.
+// ShopURL returns the address for buyers. For a date of a show it is that of the show, which leads to its next date.
 func (req *request) ShopURL() string {
-	return cmp.Or(strings.TrimSuffix(req.d.PublicURL, "/"), "//"+req.Host) + "/e/" + req.Event.Name
+	return cmp.Or(strings.TrimSuffix(req.d.PublicURL, "/"), "//"+req.Host) + "/e/" + url.PathEscape(req.Event.Spec.ShowName())
 }
 
 // Snippets returns the HTML that puts the event's shop on another site: with a script, and as a plain frame.
 func (req *request) Snippets() (snippets struct{ Script, Frame string }) {
 	shop := req.ShopURL()
-	name := req.Event.Name
+	name := req.Event.Spec.ShowName()
 	snippets.Script = fmt.Sprintf(
-		"<script src=%q data-event=%q async></script>\n<noscript><a href=%q>Tickets</a></noscript>",
-		strings.TrimSuffix(shop, "/e/"+name)+page.EmbedScriptPath,
-		name,
+		"<script src=%q data-event=\"%s\" async></script>\n<noscript><a href=%q>Tickets</a></noscript>",
+		strings.TrimSuffix(shop, "/e/"+url.PathEscape(name))+page.EmbedScriptPath,
+		html.EscapeString(name),
 		shop,
 	)
 	snippets.Frame = fmt.Sprintf(

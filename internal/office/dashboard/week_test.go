@@ -165,12 +165,12 @@ func TestACancelledEventThatIsRepeatedLeadsToItsNewDates(t *testing.T) {
 	s.stranger().get("/e/gala").want(200, "cancelled")
 
 	const next = "/e/gala-2041-03-29"
-	added := owner.post(gala+"/edit/copy", "weeks", "1").want(200, next)
-	owner.post(added.Request.URL.Path, "open", "yes").want(200, "Share this link", next)
+	added := owner.post(gala+"/edit/copy", "weeks", "1").want(200, "/e/gala<")
+	owner.post(added.Request.URL.Path, "open", "yes").want(200, "Share this link", "/e/gala<")
 	// A frontend learns of a new event within seconds.
 	for end := time.Now().Add(time.Minute); !strings.Contains(s.stranger().get("/e/gala").text, next); {
 		if time.Now().After(end) {
-			t.Fatal("the cancelled date does not offer the new one")
+			t.Fatal("the cancelled date does not lead to the new one")
 		}
 		time.Sleep(50 * time.Millisecond)
 	}

@@ -159,7 +159,7 @@ var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edi
 		}},
 	{title: "Price categories", list: "tiers", add: "Add a price category", columns: priceColumns,
 		refs:   []string{"sections.*.tier", "sections.*.rows.*.tier", "sections.*.rows.*.seat_tiers.!"},
-		fields: []field{name}},
+		fields: []field{name, {key: "description", label: "Description", example: "Shown if there are no numbered seats"}}},
 	{
 		title:   "Early bird prices",
 		list:    priceSteps,

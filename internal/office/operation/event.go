@@ -191,6 +191,10 @@ func newShowPlan(file *eventfile.File, steps []eventplan.Step, version uint32) (
 		}
 		out.Dates = append(out.Dates, organizer.DatePlan{Name: p.Name, Action: p.Action})
 		date := "dates[" + p.Name + "]"
+		if steps[i].Untouched() && steps[i].Next.Status == eventspec.StatusCancelled {
+			out.Warnings = append(out.Warnings,
+				"the date "+p.Name+" stays cancelled: if it takes place after all, list it under a new name")
+		}
 		switch {
 		case p.Action == "create":
 			p.Changes = []eventplan.Difference{{Field: date, After: "new"}}

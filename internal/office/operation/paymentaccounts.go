@@ -123,7 +123,7 @@ func runPaymentSelftest(c *Call, in *organizer.SelftestRequest) (out organizer.S
 	if c.User.Organization == "" { // an operator need not name the only one
 		only, err := conn.AskDirectory(c, c.Client, query.Profile, query.ProfileRequest{})
 		if err != nil || only.Organization == "" {
-			return out, cmp.Or[error](err, apierror.Invalid("organization", "name one"))
+			return out, cmp.Or[error](err, apierror.Invalid("organization", "name the organization whose account is to be tried"))
 		}
 		c.User.Organization = only.Organization
 	}
@@ -132,7 +132,9 @@ func runPaymentSelftest(c *Call, in *organizer.SelftestRequest) (out organizer.S
 		return out, err
 	}
 	at := slices.IndexFunc(all, func(a organizer.PaymentAccount) bool { return in.Account == "" || a.Account == in.Account })
-	if at < 0 {
+	if len(all) == 0 {
+		return out, apierror.Invalid("account", "the organization has no payment account: connect one first")
+	} else if at < 0 {
 		return out, apierror.NotFound("payment account")
 	}
 	out.Account = all[at].Account

@@ -97,10 +97,22 @@ func (s *Store) Put(ctx context.Context, name, author string, in Settings) (none
 	if err != nil {
 		return none, err
 	}
+	if s.isSite(ctx, id) {
+		return none, invalid("secret_key", "this is the site's own account, which its operator grants; nothing was changed")
+	}
 	a := organization.PaymentAccount{Organization: name, ID: id, Mode: provider.Mode(), PublishableKey: in.PublishableKey,
 		Methods: in.Methods, RequestsPerSecond: in.RequestsPerSecond, FromSettings: in.FromSettings}
 	keys := s.Vault.EncryptSecret(secretName(a), in.secrets())
 	return a, s.submit(ctx, &command.PutPaymentAccount{Account: a, Keys: keys, Author: author})
+}
+
+// isSite reports whether the provider knows the site's own key under this id. A broken key stands in nobody's way.
+func (s *Store) isSite(ctx context.Context, id string) bool {
+	if s.Site == nil {
+		return false
+	}
+	own, err := identify(ctx, s.Site.Provider)
+	return err == nil && own == id
 }
 
 // secrets returns what is encrypted: the key, and the secrets of webhooks, one on each line.

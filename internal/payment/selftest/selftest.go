@@ -68,7 +68,7 @@ func Inspect(ctx context.Context, provider *stripe.Client, domains []string) []R
 	if err == nil && !details.ChargesEnabled {
 		err = fmt.Errorf("%s cannot charge yet: complete the account's activation at Stripe", details.ID)
 	}
-	all := []Result{resultOf(CheckAccount, fmt.Sprintf("%s can charge, in %s mode", details.ID, provider.Mode()), err)}
+	all := []Result{resultOf(CheckAccount, fmt.Sprintf("the account %s can charge, in %s mode", details.ID, provider.Mode()), err)}
 	if e, ok := errors.AsType[*payment.Error](err); ok && e.Permission == "" {
 		for _, check := range []string{CheckPermissions, CheckOnlyThose, CheckWalletDomain} {
 			all = append(all, Result{check, Skipped, "this needs a key that works"})

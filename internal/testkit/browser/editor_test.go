@@ -229,7 +229,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	buyer.do("reserve", click("#best button"))
 	buyer.until("the checkout", shows("Card number"))
 	buyer.eval("choose a child's ticket", `{ const type = document.querySelector('select[form=pay]')
-		type.value = [...type.options].find(option => option.text === 'Child, €19.00').value
+		type.value = [...type.options].find(option => option.text === '€19.00 · Child').value
 		type.dispatchEvent(new Event('change', {bubbles: true})) }`)
 	buyer.until("an adult pays €45, and the child less", shows("€64.00"))
 	buyer.payWith("pm_card_visa", "ada@example.org")

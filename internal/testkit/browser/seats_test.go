@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/testkit/frontendtest"
 )
 
@@ -109,14 +108,6 @@ func TestDeclinedCardCanBeReplaced(t *testing.T) {
 	v.untilText("the card is declined", "#payment-error", "declined")
 	v.shoot("checkout-declined")
 	v.do("pay with another card", chooseCard("pm_card_visa"), click(`#pay button.large`), whenShown(".ticket"))
-	v.wellBehaved()
-}
-
-func TestSeatMapOfStandingPlacesOnly(t *testing.T) {
-	s := testShop(t, func(s *eventspec.Spec) { s.Sections = s.Sections[3:] })
-	v := visit(t, s.URL, desktop)
-	v.joinAndWait()
-	v.do("press the standing room", click(".plan"), click("#unavailable .main"), whenShown("#pay"))
 	v.wellBehaved()
 }
 

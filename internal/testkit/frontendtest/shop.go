@@ -60,8 +60,11 @@ func New(tb testing.TB, proxy string, spec eventspec.Spec, options ...func(*chec
 	s := &Shop{tb: tb, cluster: testcluster.New(tb, testcluster.Config{})}
 	s.Event = s.cluster.LoadEvent(spec)
 	s.client = s.cluster.Client()
-	s.must(queue.Open(tb.Context(), s.client, s.Event))
-	s.must(conn.Of(s.client).Send(tb.Context(), s.Event, &command.Draw{}))
+	s.paused = !spec.Queue.Enabled // there is nobody to admit
+	if spec.Queue.Enabled {
+		s.must(queue.Open(tb.Context(), s.client, s.Event))
+		s.must(conn.Of(s.client).Send(tb.Context(), s.Event, &command.Draw{}))
+	}
 
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup

@@ -21,7 +21,7 @@ func (s *Service) webhook(r *server.Request) error {
 	err = s.cfg.Accounts.HandleWebhook(r.Context(), r.PathValue("organization"), body, r.Header.Get("Stripe-Signature"))
 	if err != nil {
 		if _, known := errors.AsType[*holdfast.Error](err); !known {
-			s.cfg.Log.Warn("a webhook of the payment provider was refused", "err", err)
+			s.cfg.Log.Warn("a webhook of the payment provider was refused", "organization", r.PathValue("organization"), "err", err)
 		}
 		return err
 	}

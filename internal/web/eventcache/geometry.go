@@ -79,8 +79,9 @@ type Shape struct {
 
 // Tier is a price category in the API.
 type Tier struct {
-	Index int    `json:"index"`
-	Name  string `json:"name"`
+	Index       int    `json:"index"`
+	Name        string `json:"name"`
+	Description string `json:"description,omitempty"` // one line, in the organizer's words
 	// The full price: what an order of one ticket costs, with all fees and tax.
 	PriceMinor int64 `json:"price_minor"`
 	// About how many seats are free; omitted from the static seat map.
@@ -104,6 +105,7 @@ type PriceType struct {
 func Tiers(event *view.Event) (tiers []Tier) {
 	for i, t := range event.Spec.Tiers {
 		tier := Tier{Index: i, Name: t.Name, PriceMinor: event.FullPrice(holdfast.TierIndex(i), 0).AmountMinor}
+		tier.Description = t.Description
 		tier.Extra = t.Extra
 		tier.PerOrder = t.PerOrderMax
 		tier.Removed = t.Removed

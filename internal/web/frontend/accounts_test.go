@@ -291,6 +291,16 @@ func TestKeysOfAnAccountAreCheckedAndNeverComeBack(t *testing.T) {
 		t.Errorf("an owner or a node sees %q", text)
 	}
 
+	site, err := w.store.Find(t.Context(), "acct_acme")
+	must(t, err)
+	defer site.Provider.Close()
+	withSite := accounts.Store{Client: w.store.Client, Vault: w.store.Vault, Stripe: w.store.Stripe, Site: site}
+	_, err = withSite.Put(t.Context(), "acme", "", accounts.Settings{SecretKey: payment.NewSecret(w.acme.keys.SecretKey),
+		PublishableKey: w.acme.keys.PublishableKey, WebhookSecrets: []payment.Secret{payment.NewSecret("whsec_hidden_acme")}})
+	if err == nil || !strings.Contains(err.Error(), "the site's own account") {
+		t.Errorf("connecting the site's account: %v", err)
+	}
+
 	_, err = organizer.DisconnectPaymentAccount.Call(t.Context(), w.acme.owner, organizer.PaymentAccountRef{Account: "acct_bolt"})
 	if err == nil {
 		t.Error("acme has disconnected the account of bolt")

@@ -326,7 +326,8 @@ func (w *priceWorld) checkAdvertised(e *pricedEvent) {
 		want = append(want, newWantedOrder(e.terms, w.now, []billLine{{tier: i / 2, priceType: i % 2}}, false).total)
 	}
 	page := newBrowser(w.t).get(w.site, "/e/"+e.name).want(200)
-	w.prints("the event's page", e, page.find(`(?s)(<table class="tiers">.*?</table>)`), want...)
+	table := page.find(`(?s)(<table class="tiers">.*?</table>)`)
+	w.prints("the event's page", e, strings.ReplaceAll(table, "Free<", "€"+e.decimal(0)+"<"), want...)
 }
 
 func (w *priceWorld) buy(e *pricedEvent) {

@@ -547,6 +547,7 @@ components:
       properties:
         index: {type: integer}
         name: {type: string}
+        description: {type: string, description: 'one line, in the organizer''s words'}
         price_minor: {type: integer, description: 'The full price: what an order of one ticket costs, with all fees and tax.'}
         free: {type: integer, description: About how many seats are free; omitted from the static seat map.}
         extra: {type: boolean, description: 'No seats but an extra, such as parking: ask for it by name in extras; the same goes for its section.'}

@@ -140,7 +140,7 @@ func TestPriceTypesWhenAnEarlyPriceEnds(t *testing.T) {
 		"[[1600 1600 1300] [1600 1600 1300] [2100 2100 1300]]")
 	for _, page := range []string{"checkout", "seats"} {
 		b.get(s, "/e/family/"+page).want(200).find(
-			`(?s)(Adult, €16.00.*Child, €13.00.*Adult, €16.00.*Child, €13.00.*Adult, €21.00.*Child, €13.00)`)
+			`(?s)(€16.00 · Adult.*€13.00 · Child.*€16.00 · Adult.*€13.00 · Child.*€21.00 · Adult.*€13.00 · Child)`)
 	}
 	child := shop.PriceTypesRequest{Seats: []shop.SeatPriceTypeRequest{{Index: 0, PriceType: "Child"}}}
 	want(b.api(s, "POST", path+"/price-types", child).want(200).hold(),

@@ -106,6 +106,8 @@ type EventHead struct {
 	When, Doors, Where string
 	Picture            *Picture       // may be nil
 	Zone               *time.Location // the venue's time zone; nil means UTC
+	NoSeats            bool           // it has no numbered seats, so buyers choose from a list
+	Free               bool           // no ticket has a price
 	Cancelled          bool
 	PostponedFrom      string // the original start, formatted like When; empty unless postponed
 
@@ -160,6 +162,7 @@ func (s Sale) noneLeft() bool { return s.Total > 0 && s.Free+s.Held+s.Paying == 
 type Tier struct {
 	Index       holdfast.TierIndex
 	Name        string
+	Description string
 	Price       holdfast.Money
 	Others      []PriceType // prices other than the standard one, such as for children
 	Free, Total int

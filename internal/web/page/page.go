@@ -41,7 +41,7 @@ type Pages struct {
 
 // pageNames lists the pages. Each has a template of the same name.
 var pageNames = []string{
-	"list", "event", "queue", "wish", "seats", "checkout", "expired", "order", "change-ticket", "accept", "holder",
+	"list", "event", "queue", "wish", "seats", "ticketlist", "checkout", "expired", "order", "change-ticket", "accept", "holder",
 	"verify",
 	"waitlist", "find", "draw", "confirm", "error",
 }
@@ -131,8 +131,13 @@ func (p *Pages) WaitingRoom(w io.Writer, v WaitingRoomView) error {
 	return p.write(w, "queue", &v.Frame, v)
 }
 
-// Seats renders the seat selection page.
-func (p *Pages) Seats(w io.Writer, v SeatsView) error { return p.write(w, "seats", &v.Frame, v) }
+// Seats renders the page on which buyers choose their tickets.
+func (p *Pages) Seats(w io.Writer, v SeatsView) error {
+	if v.Event.NoSeats {
+		return p.write(w, "ticketlist", &v.Frame, v)
+	}
+	return p.write(w, "seats", &v.Frame, v)
+}
 
 // Checkout renders the checkout page.
 func (p *Pages) Checkout(w io.Writer, v CheckoutView) error {

@@ -250,7 +250,7 @@ type Draw struct {
 	Beacon string
 }
 
-// SeatsView is the seat map: /e/EVENT/seats.
+// SeatsView is the seat map or, for an event without numbered seats, the ticket list: /e/EVENT/seats.
 type SeatsView struct {
 	Frame
 	NoWaitlist bool // this visitor cannot join the waitlist
@@ -258,6 +258,7 @@ type SeatsView struct {
 	Sale       Sale
 	Tiers      []Tier
 	Sections   []Section
+	Kinds      []TicketKind // of the ticket list
 	// PriceTypes gives the script the names in the page's language.
 	PriceTypes []PriceType
 	Plan       *floorplan.Plan // the drawing of the hall; may be nil
@@ -293,6 +294,15 @@ type Section struct {
 	From, To    holdfast.Money // lowest and highest price
 	Tier        holdfast.TierIndex
 	Free, Total int
+}
+
+// TicketKind is a line of the ticket list: a section without numbered seats, and its price category.
+type TicketKind struct {
+	Section
+	Category Tier
+	Field    string // the name of its field in the form
+	Count    int    // how many the buyer has chosen
+	Max      int    // how many they can choose; 0 if it is sold out
 }
 
 // CheckoutState is the progress of a checkout.

@@ -42,6 +42,8 @@ func headOfTranslated(p *server.PageRequest, spec *eventspec.Spec) page.EventHea
 	head.Performers = spec.Details.Performers
 	head.ContactName = spec.Details.Contact.Name
 	head.ContactMail = spec.Details.Contact.Mail
+	head.NoSeats = !spec.HasSeats()
+	head.Free = !slices.ContainsFunc(spec.Tiers, func(t eventspec.Tier) bool { return t.PriceMinor > 0 && !t.Extra && !t.Removed })
 	head.Cancelled = spec.Status == eventspec.StatusCancelled
 	head.PostponedFrom = eventinfo.Date(spec.Postponed.FromMs, spec, p.Locale)
 	if picture := spec.Details.Picture; picture.Width > 0 {
@@ -105,13 +107,14 @@ func Tiers(p *server.PageRequest) []page.Tier {
 	for i, t := range spec.Tiers {
 		n := p.View.Tiers[i]
 		tiers[i] = page.Tier{
-			Index:  holdfast.TierIndex(i),
-			Name:   t.Name,
-			Price:  p.View.Event.FullPrice(holdfast.TierIndex(i), 0),
-			Free:   n.Free,
-			Total:  TotalSeats(n),
-			Zone:   zone,
-			Others: PriceTypes(p, holdfast.TierIndex(i), nil)[1:],
+			Index:       holdfast.TierIndex(i),
+			Name:        t.Name,
+			Description: t.Description,
+			Price:       p.View.Event.FullPrice(holdfast.TierIndex(i), 0),
+			Free:        n.Free,
+			Total:       TotalSeats(n),
+			Zone:        zone,
+			Others:      PriceTypes(p, holdfast.TierIndex(i), nil)[1:],
 		}
 		if step := p.View.Event.PriceStep(holdfast.TierIndex(i)); step != nil {
 			tiers[i].Step = step.Name

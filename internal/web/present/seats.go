@@ -1,6 +1,8 @@
 package present
 
 import (
+	"cmp"
+
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -51,10 +53,28 @@ func Hold(p *server.PageRequest, h holdfast.Hold) *page.Hold {
 // Bill returns a bill in the page's language.
 func Bill(p *server.PageRequest, b ordersummary.Bill) page.Bill {
 	out := page.Bill{Total: b.Total, TaxIncluded: Money(p, b.TaxIncludedMinor),
-		FeeName: p.Locale.Text(b.FeeName), FeesIncluded: Money(p, b.FeesIncludedMinor)}
+		FeeName: p.Locale.Text(p.Brand.Text(p.Locale, b.FeeName)), FeesIncluded: Money(p, b.FeesIncludedMinor)}
+	translated := ticketTexts(p)
 	for _, item := range b.LineItems {
-		out.LineItems = append(out.LineItems,
-			page.LineItem{Text: p.Locale.Text(item.Text), Count: item.Count, Amount: Money(p, item.AmountMinor)})
+		text := p.Locale.Text(cmp.Or(translated[item.Text], item.Text))
+		out.LineItems = append(out.LineItems, page.LineItem{Text: text, Count: item.Count, Amount: Money(p, item.AmountMinor)})
 	}
 	return out
+}
+
+// ticketTexts maps the line items of tickets to the organizer's translation. It is nil if there is none.
+func ticketTexts(p *server.PageRequest) map[string]string {
+	if !p.Brand.Translates(p.Locale) {
+		return nil
+	}
+	texts := map[string]string{}
+	original := p.Event.Settings()
+	shown := p.View.Event
+	for tier := range holdfast.TierIndex(min(len(original.Spec.Tiers), len(shown.Spec.Tiers))) {
+		for kind := range holdfast.PriceTypeIndex(original.Spec.PriceTypes()) {
+			from := ordersummary.TicketText(&original.Spec, tier, original.Layout.PriceType(kind))
+			texts[from] = ordersummary.TicketText(&shown.Spec, tier, shown.Layout.PriceType(kind))
+		}
+	}
+	return texts
 }

@@ -22,15 +22,14 @@ import (
 
 // This file serves an event's page.
 
-// redirectToNextDate answers a request for the page of a show, which no event is named after. It reports whether a show
-// of this name has a date to come.
+// redirectToNextDate answers a request for the page of a show. It reports whether a show of this name has a date to come.
 func (s *Service) redirectToNextDate(r *server.Request, show string) bool {
 	index, err := s.programmes(r.Context())
 	if err != nil {
 		return false
 	}
 	for _, date := range index.datesOf[show] {
-		if e, err := s.cfg.Events.Get(r.Context(), date.Name); err == nil && e.Spec().Status != eventspec.StatusCancelled {
+		if e, err := s.cfg.Events.Get(r.Context(), date.Name); err == nil && !s.isPast(e.Spec()) {
 			next := url.URL{Path: "/e/" + date.Name, RawQuery: r.URL.RawQuery}
 			http.Redirect(r.Writer, r.Request, next.String(), http.StatusFound)
 			return true
@@ -39,7 +38,16 @@ func (s *Service) redirectToNextDate(r *server.Request, show string) bool {
 	return false
 }
 
+func (s *Service) isPast(spec *eventspec.Spec) bool {
+	return spec.Status == eventspec.StatusCancelled || spec.IsOver(s.cfg.Now().UnixMilli())
+}
+
 func (s *Service) eventPage(r *server.Request) error {
+	// An event that has got further dates has the name of its show. Only ?date=this asks for the date itself.
+	spec := r.Event.Spec()
+	if spec.Name == spec.ShowName() && s.isPast(spec) && !r.URL.Query().Has("date") && s.redirectToNextDate(r, spec.Name) {
+		return nil
+	}
 	if isNewcomer(r) && r.Event.ArrivalSpike.Record(s.cfg.Now()) {
 		// Any cookie gives a browser its own copy, so a cache should remove those of other programs: see
 		// deploy/proxies.

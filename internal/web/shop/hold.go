@@ -41,6 +41,16 @@ type CreateHoldRequest struct {
 	Accessible bool `json:"accessible,omitempty"`
 	// Access code: some phases of a sale need one, and it can unlock seats.
 	Code string `json:"code,omitempty"`
+
+	moreGeneral []GeneralRequest // a form can name several sections
+}
+
+// general returns all requests for places without numbers.
+func (body *CreateHoldRequest) general() []GeneralRequest {
+	if body.General == nil {
+		return body.moreGeneral
+	}
+	return append([]GeneralRequest{*body.General}, body.moreGeneral...)
 }
 
 type BestRequest struct {
@@ -162,8 +172,8 @@ func (body *CreateHoldRequest) seatCount() int {
 	if body.Best != nil {
 		n += body.Best.Count
 	}
-	if body.General != nil {
-		n += body.General.Count
+	for _, g := range body.general() {
+		n += g.Count
 	}
 	if body.Wish != nil {
 		n += body.Wish.Count
@@ -222,7 +232,7 @@ func (body *CreateHoldRequest) selections() (list client.IndexSelections, err er
 	if len(body.Seats) > 0 {
 		list.AddSeats(body.Seats)
 	}
-	if g := body.General; g != nil {
+	for _, g := range body.general() {
 		if g.Count < 1 || g.Count > holdfast.UnitsPerHoldMax {
 			return list, apierror.Invalid("general.count", "the count is %d, but must be 1 to %d",
 				g.Count, holdfast.UnitsPerHoldMax)

@@ -42,8 +42,13 @@ func (s *Service) seatsPage(p *server.PageRequest) error {
 		session.State != holdfast.EntryAdmitted && session.State != holdfast.EntryOffered}
 	v.Nearest = nearestChoices(p)
 	v.NoWaitlist = !s.mayJoinWaitlist(p.View.Event.Spec.Queue.Enabled && !v.ReadOnly)
-	render := func(w io.Writer, frame page.Frame) error { return s.cfg.Pages.Seats(w, completeSeatsView(p, v, frame)) }
 	h, held := s.OpenHold(p)
+	if !held {
+		h = holdfast.Hold{}
+	}
+	render := func(w io.Writer, frame page.Frame) error {
+		return s.cfg.Pages.Seats(w, completeSeatsView(p, v, h, frame))
+	}
 	ShowTimer(p, h, session)
 	if held {
 		v.Hold = present.Hold(p, h)
@@ -53,8 +58,8 @@ func (s *Service) seatsPage(p *server.PageRequest) error {
 	return p.RenderVariant(fmt.Sprint(v.ReadOnly), render)
 }
 
-// completeSeatsView adds the frame, and what is the same for all visitors.
-func completeSeatsView(p *server.PageRequest, v page.SeatsView, frame page.Frame) page.SeatsView {
+// completeSeatsView adds the frame, and what is the same for all visitors who have no hold.
+func completeSeatsView(p *server.PageRequest, v page.SeatsView, held holdfast.Hold, frame page.Frame) page.SeatsView {
 	spec := &p.View.Event.Spec
 	v.Frame = frame
 	v.Event = present.EventHead(p)
@@ -69,6 +74,9 @@ func completeSeatsView(p *server.PageRequest, v page.SeatsView, frame page.Frame
 	v.Accessible = spec.Accessible.Allocation != holdfast.Public
 	v.AcceptsCode = len(spec.Allocations) > min(int(spec.Accessible.Allocation), 1) ||
 		slices.ContainsFunc(spec.Prices.Types, func(t eventspec.PriceType) bool { return t.NeedsCode && !t.Removed })
+	if v.Event.NoSeats {
+		v.Kinds = ticketKinds(p, &v, held)
+	}
 	return v
 }
 
@@ -152,8 +160,27 @@ func holdFormRequests(p *server.PageRequest) (requests []*CreateHoldRequest) {
 	return requests
 }
 
-// holdForm handles the form that asks for the best available seats, and creates a hold for them. If the visitor already
-// has an open hold, its seats are exchanged for the new ones.
+// formCounts returns the counts that the form gives to sections without numbered seats: those of the ticket list, or that
+// of the one section that the buyer has chosen on the map.
+func formCounts(p *server.PageRequest) map[holdfast.SectionIndex]int {
+	if p.PostFormValue("count") != "" && p.PostFormValue("section") == "" {
+		return nil
+	}
+	sections := present.Sections(p)
+	counts := typedCounts(p.PostForm, sections)
+	best := readBestSeatsForm(p.Request)
+	for _, section := range sections {
+		isChosen := best.Section != nil && *best.Section == int(section.Index)
+		hasPrice := best.Tier == nil || *best.Tier == int(section.Tier)
+		if section.General && isChosen && hasPrice && best.Count > 0 {
+			counts[section.Index] = best.Count
+		}
+	}
+	return counts
+}
+
+// holdForm handles the ticket list, and the form that asks for the best available seats. Those replace the seats of an
+// open hold.
 func (s *Service) holdForm(p *server.PageRequest) error {
 	if choice := seatwish.Parse(p.PostFormValue("wish"), &p.View.Event.Spec); choice != nil {
 		return s.holdWish(p, choice, true)
@@ -162,32 +189,53 @@ func (s *Service) holdForm(p *server.PageRequest) error {
 	if err != nil {
 		return p.RedirectError(err, "/seats")
 	}
-	if open, ok := s.OpenHold(p); ok {
-		ref.Hold = open.ID
+	var open holdfast.Hold
+	if h, ok := s.OpenHold(p); ok {
+		open = h
+	}
+	ref.Hold = open.ID
+	counts := formCounts(p)
+	var requests []*CreateHoldRequest
+	if len(counts) == 0 {
+		requests = holdFormRequests(p)
+	} else if request := requestWithCounts(p, open, counts); request.seatCount() > 0 {
+		requests = append(requests, request)
+	} else {
+		p.SetNotice(page.NoticeRefusal, p.Locale.Text("Choose at least one ticket."))
+		return p.Redirect("/seats")
 	}
 	var h holdfast.Hold
-	for _, request := range holdFormRequests(p) {
+	for _, request := range requests {
 		h, err = s.holdSeats(p.Request, ref, request)
 		if !errors.Is(err, holdfast.SoldOut) && !errors.Is(err, holdfast.NotEnough) &&
 			!errors.Is(err, errMoreTicketsLater) {
 			break
 		}
 	}
+	isList := !p.PostForm.Has("count")
 	switch {
 	case errors.Is(err, holdfast.SessionRequired):
 		return s.redirectWithoutSession(p, err)
+	case errors.Is(err, holdfast.SoldOut) && isList && p.View.Stock.Free > 0:
+		p.SetNotice(page.NoticeRefusal, p.Locale.Text("Not that many tickets are left. Nothing was changed. Please choose again."))
+		return p.Redirect("/seats" + countsQuery(counts))
 	case errors.Is(err, holdfast.SoldOut) && hasFreeSeats(p, seatRequest(p.Request)):
 		p.SetNotice(page.NoticeRefusal, p.Locale.Text("No seats match. Try fewer tickets or another price."))
 		return p.Redirect("/seats" + seatQuery(p.Request))
 	// With a waiting room, only a visitor who has a queue entry gets this answer.
 	case errors.Is(err, holdfast.SoldOut) && s.mayJoinWaitlist(p.View.Event.Spec.Queue.Enabled):
 		return p.RedirectError(err, "/waitlist"+seatQuery(p.Request))
+	case err != nil && isList:
+		return p.RedirectError(err, "/seats"+countsQuery(counts))
 	case err != nil:
 		return p.RedirectError(err, "/seats")
-	default:
-		p.SetCookie(CookieHold, h.ID.String(), server.VisitorLife)
-		return p.Redirect("/checkout")
 	}
+	isGone := func(seat holdfast.SeatIndex) bool { return !slices.Contains(h.Seats, seat) }
+	if len(counts) == 0 && slices.ContainsFunc(open.Seats, isGone) {
+		p.SetNotice(page.NoticeInfo, p.Locale.Text("These seats replace those that you had chosen before."))
+	}
+	p.SetCookie(CookieHold, h.ID.String(), server.VisitorLife)
+	return p.Redirect("/checkout")
 }
 
 // hasFreeSeats reports whether the event, and the section and the tier that were asked for, each have free seats. A

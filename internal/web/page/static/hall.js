@@ -79,6 +79,6 @@ export function readHall(hall) {
   }
 
   const number = (row, i) => String(row.labels?.[i] ?? row.number + i);
-  return Object.assign(hall, { x, y, rowOf, tier, access, match, mine, shapes, drawn, rowsIn, nearest, filter, number,
+  return Object.assign(hall, { x, y, rowOf, tier, access, match, mine, pending: [], shapes, drawn, rowsIn, nearest, filter, number,
     states: new Uint8Array(n), box: boxOf(areas.flatMap(area => area.points)), stage: shapes.find(s => s.stage) });
 }

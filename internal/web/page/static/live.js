@@ -90,30 +90,6 @@ export function activate(root = document) {
   for (const element of $$('.countdown[data-remaining]', root)) if (element.dataset.remaining > 0) countDown(element, Number(element.dataset.remaining));
 }
 
-// refresh loads this page again and replaces its content, without a flash and without stopping the sound.
-export async function refresh(url = location.href) {
-  try {
-    const r = await fetch(url, { headers: { Accept: 'text/html' } });
-    if (r.status === 429 || r.status >= 500) return false;
-    const page = new DOMParser().parseFromString(await r.text(), 'text/html'), main = $('main', page);
-    if (!main || r.redirected) return location.assign(r.url);
-    const focused = $('main').contains(document.activeElement);
-    $('main').replaceWith(document.adoptNode(main));
-    document.title = page.title;
-    document.body.className = page.body.className;
-    // A shared page has no CSRF token, so copy the current page's token into the new forms.
-    const csrf = $('meta[name=csrf]'), fresh = $('meta[name=csrf]', page).content;
-    if (fresh !== 'shared') csrf.content = fresh;
-    for (const input of $$('input[name=csrf]')) input.value = csrf.content;
-    activate();
-    if (focused) $('main').focus();
-    announce($('h1').textContent);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
 // Many visitors see the same countdown end: a random delay spreads their requests.
 document.addEventListener('expired', e => { if (!e.defaultPrevented) setTimeout(() => location.reload(), 1000 + Math.random() * 2000); });
 addEventListener('pageshow', e => { if (e.persisted) location.reload(); });

@@ -134,7 +134,7 @@ export function newPainter(canvas, hall, note) {
     for (const row of rows) for (let i = 0; i < row.seats; i++) {
       const u = row.units[i], state = hall.states[u];
       if (x[u] < box[0] || x[u] > box[2] || y[u] < box[1] || y[u] > box[3]) continue;
-      const kind = hall.pending === u ? 5 : hall.mine.has(u) ? 4 : state === FREE ? 1 - hall.match[u] : state < SOLD ? 2 : 3;
+      const kind = hall.pending.includes(u) ? 5 : hall.mine.has(u) ? 4 : state === FREE ? 1 - hall.match[u] : state < SOLD ? 2 : 3;
       const picture = sprite(kind, hall.tier[u], hall.access[u] >> 1), half = picture.width / 2;
       c.drawImage(picture, Math.round(x[u] * k) + ox - half, Math.round(y[u] * k) + oy - half);
       if (kind < 2 && pitch >= 21 && hall.access[u] < 2) numbers.push([hall.number(row, i), u, kind]);

@@ -1,6 +1,7 @@
 // The waiting room: polls the queue's document, which is the same for all visitors, and computes the visitor's position
 // and waiting time from it. It asks a frontend only when the visitor's turn has come.
-import { $, $$, api, announce, count, el, jitter, money, pause, plural, refresh, retryAfter, t } from './live.js';
+import { $, $$, api, announce, count, el, jitter, money, pause, plural, retryAfter, t } from './live.js';
+import { refresh } from './refresh.js';
 import { computePosition, outlook } from './outlook.js';
 import { claim, showWish, store, stored } from './wish.js';
 import './join.js';
@@ -32,7 +33,7 @@ function show(entry) {
   put('connection', t('You keep your place if you reload or close this page.'));
   entry.tiers.forEach((tier, i) => {
     const price = $(`[data-tier-price="${i}"]`), free = $(`[data-tier-free="${i}"]`);
-    if (price) price.textContent = money(tier.price_minor, root().dataset);
+    if (price && tier.price_minor) price.textContent = money(tier.price_minor, root().dataset);
     if (free) free.textContent = tier.free ? count(tier.free) : t('none');
   });
   const bar = $('progress[data-show=progress]');
@@ -77,7 +78,13 @@ async function showOwn() {
   if (!await refresh()) return;
   readEntry();
   showWish();
-  if (['called', 'admitted'].includes(root()?.dataset.screen)) playSound();
+  if (['called', 'admitted'].includes(root()?.dataset.screen)) showTurn($('.turn'));
+}
+
+// showTurn also reaches a visitor who has scrolled down to the wish.
+function showTurn(card) {
+  card.scrollIntoView({ block: 'center' });
+  playSound();
 }
 
 // holdWish holds the seats of the visitor's wish, if there is one, and leaves the page. It returns false if the page stays.
@@ -87,7 +94,7 @@ async function holdWish() {
   claiming = true;
   card.hidden = false;
   announce(card.textContent);
-  playSound();
+  showTurn(card);
   const [next] = await Promise.all([claim(), audio && pause(800)]);
   if (next) location.assign(next);
   card.hidden = !next;

@@ -141,7 +141,7 @@ function heldSeat(seat) {
   const entry = el('li', { 'data-seat': seat.index }, el('span', {}, el('strong', {}, place), el('small', {}, seat.row ? sectionOf(seat.index).name : '')));
   if (types.length > 1 && types.some(type => type.name === seat.price_type)) {
     entry.append(el('select', { 'aria-label': t('Ticket type for {seat}', { seat: label }) },
-      ...types.map(type => new Option(`${$(`[data-type="${type.index}"]`)?.textContent ?? type.name}, ${price(type.price_minor)}`, type.index, false, type.name === seat.price_type))));
+      ...types.map(type => new Option(`${price(type.price_minor)} · ${$(`[data-type="${type.index}"]`)?.textContent ?? type.name}`, type.index, false, type.name === seat.price_type))));
   }
   if (!seat.extra) entry.append(el('button', { type: 'button', class: 'remove', 'aria-label': t('Remove {seat}', { seat: label }) }, '×'));
   return entry;
@@ -183,18 +183,24 @@ async function send(method, path, body) {
   return r;
 }
 
+// A choice that leaves a single seat empty is refused, but its next seat may mend that. Until then it is only drawn.
+let unfinished;
+const singleSeat = t('This would leave a single seat empty. Choose that one too, or other seats.');
+
 // reserve makes the hold consist of the wanted seats; changed are those that the buyer just added or removed.
 async function reserve(wanted, changed) {
   const release = !wanted.length, body = release ? undefined : { seats: wanted };
   if (body && (fields.accessible?.checked || [...hall.mine].some(u => hall.access[u]))) body.accessible = true;
   if (body && fields.code?.value) body.code = fields.code.value;
-  hall.pending = changed[0];
+  hall.pending = [...hall.pending, changed[0]];
   update(changed);
-  const r = await send(release ? 'DELETE' : hold ? 'PATCH' : 'POST', hold ? `/api/v1/holds/${hold}` : `${base}/holds`, body);
+  const r = release && !hold ? { ok: true, body: {} } : await send(release ? 'DELETE' : hold ? 'PATCH' : 'POST', hold ? `/api/v1/holds/${hold}` : `${base}/holds`, body);
   const { code, unavailable_seats: unavailable = [], alternatives = [] } = r.body.error || {};
-  hall.pending = undefined;
+  const drawn = hall.pending;
+  unfinished = code === 'seat_orphaned' && wanted;
+  hall.pending = unfinished ? [...wanted, ...hall.mine].filter(u => wanted.includes(u) !== hall.mine.has(u)) : [];
   for (const u of unavailable) hall.states[u] = Math.max(hall.states[u], HELD);
-  update([...changed, ...unavailable]);
+  update([...drawn, ...changed, ...unavailable]);
   if (r.ok) {
     dismiss();
     setHold(release ? null : r.body);
@@ -208,7 +214,7 @@ async function reserve(wanted, changed) {
       inTurn(() => reserve(wanted, changed));
     });
   }
-  const why = unavailable.length ? t('Just reserved by another buyer: {seats}.', { seats: unavailable.map(name).join('; ') }) : errorMessage(r);
+  const why = unavailable.length ? t('Just reserved by another buyer: {seats}.', { seats: unavailable.map(name).join('; ') }) : unfinished ? singleSeat : errorMessage(r);
   if (!alternatives.length) return say(why);
   say(`${why} ${t('Nearest available: {seats}.', { seats: alternatives.map(name).join('; ') })}`, t('Reserve these instead'),
     () => inTurn(() => reserve(alternatives, alternatives))); // they replace the whole choice
@@ -219,9 +225,9 @@ const readOnly = 'readonly' in root.dataset, notYet = () => say(t('You can choos
 function press(u) {
   if (readOnly) return notYet();
   inTurn(() => {
-    const mine = [...hall.mine];
-    if (hall.mine.has(u)) return reserve(mine.filter(m => m !== u), [u]);
-    if (hall.states[u] !== FREE) return announce(`${name(u)}: ${stateOf(u)[1]}`);
+    const mine = unfinished || [...hall.mine];
+    if (mine.includes(u)) return reserve(mine.filter(m => m !== u), [u]);
+    if (hall.states[u] !== FREE && !hall.mine.has(u)) return announce(`${name(u)}: ${stateOf(u)[1]}`);
     if (mine.length >= perHold) return say(t('Limit: {count} seats at a time. Remove a seat first.', { count: perHold }));
     return reserve([...mine, u], [u]);
   });
@@ -265,7 +271,10 @@ root.addEventListener('click', e => {
   else if (on('.dismiss')) dismiss();
   else if (!map) return;
   else if (on('.remove')) press(Number(on('li').dataset.seat));
-  else if (on('[data-zoom]')) Number(on('[data-zoom]').dataset.zoom) ? map.zoomBy(on('[data-zoom]').dataset.zoom) : map.showAll();
+  else if (unfinished && on('#held a')) {
+    e.preventDefault();
+    say(singleSeat);
+  } else if (on('[data-zoom]')) Number(on('[data-zoom]').dataset.zoom) ? map.zoomBy(on('[data-zoom]').dataset.zoom) : map.showAll();
   else if (on('[data-section]')) {
     e.preventDefault();
     open(hall.sections[on('[data-section]').dataset.section], { focus: true });

@@ -1,6 +1,7 @@
 // Keeps a copy of a page with tickets in this browser, which offline.js shows when the server cannot be reached. Each
 // copy is a cache of its own, with the page and its files.
-import { $, $$, refresh, t } from './live.js';
+import { $, $$, t } from './live.js';
+import { refresh } from './refresh.js';
 
 const name = `tickets ${location.pathname}`, refusal = 'tickets are not kept';
 

@@ -1,0 +1,51 @@
+package venue
+
+import (
+	"cmp"
+	"image"
+	"math"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/input/floorplan"
+)
+
+// This file puts the rows and sections of a drawing in the order in which the best seats are sold. An editor of plans
+// writes them as they were drawn.
+
+// sortByStage puts the rows of each section, and then the sections, in the order of their nearest seat's distance from
+// the stage. Every row must have points. It reports whether the plan has a stage.
+func sortByStage(spec *eventspec.Spec) bool {
+	at := slices.IndexFunc(spec.Shapes, func(s eventspec.Shape) bool { return floorplan.IsStage(s.Text) })
+	if at < 0 {
+		return false
+	}
+	stage := boxOf(spec.Shapes[at].Points)
+	compareRows := func(a, b eventspec.Row) int { return cmp.Compare(distance(stage, a.Points), distance(stage, b.Points)) }
+	for _, section := range spec.Sections {
+		slices.SortStableFunc(section.Rows, compareRows)
+	}
+	slices.SortStableFunc(spec.Sections, func(a, b eventspec.Section) int { return compareRows(a.Rows[0], b.Rows[0]) })
+	return true
+}
+
+func boxOf(outline []eventspec.Point) image.Rectangle {
+	first := image.Pt(int(outline[0].X), int(outline[0].Y))
+	box := image.Rectangle{Min: first, Max: first}
+	for _, p := range outline {
+		box.Min = image.Pt(min(box.Min.X, int(p.X)), min(box.Min.Y, int(p.Y)))
+		box.Max = image.Pt(max(box.Max.X, int(p.X)), max(box.Max.Y, int(p.Y)))
+	}
+	return box
+}
+
+// distance returns how far the nearest of some seats is from the edge of the stage.
+func distance(stage image.Rectangle, seats []eventspec.Point) float64 {
+	nearest := math.Inf(1)
+	for _, p := range seats {
+		dx := max(stage.Min.X-int(p.X), int(p.X)-stage.Max.X, 0)
+		dy := max(stage.Min.Y-int(p.Y), int(p.Y)-stage.Max.Y, 0)
+		nearest = min(nearest, math.Hypot(float64(dx), float64(dy)))
+	}
+	return nearest
+}

@@ -1,0 +1,26 @@
+// For pages that stay open while their content changes.
+import { $, $$, activate, announce } from './live.js';
+
+// refresh loads this page again and replaces its content, without a flash and without stopping the sound.
+export async function refresh(url = location.href) {
+  try {
+    const r = await fetch(url, { headers: { Accept: 'text/html' } });
+    if (r.status === 429 || r.status >= 500) return false;
+    const page = new DOMParser().parseFromString(await r.text(), 'text/html'), main = $('main', page);
+    if (!main || r.redirected) return location.assign(r.url);
+    const focused = $('main').contains(document.activeElement);
+    $('main').replaceWith(document.adoptNode(main));
+    document.title = page.title;
+    document.body.className = page.body.className;
+    // A shared page has no CSRF token, so copy the current page's token into the new forms.
+    const csrf = $('meta[name=csrf]'), fresh = $('meta[name=csrf]', page).content;
+    if (fresh !== 'shared') csrf.content = fresh;
+    for (const input of $$('input[name=csrf]')) input.value = csrf.content;
+    activate();
+    if (focused) $('main').focus();
+    announce($('h1').textContent);
+    return true;
+  } catch {
+    return false;
+  }
+}
