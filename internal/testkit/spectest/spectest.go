@@ -169,6 +169,7 @@ func extras(t *rapid.T, s *eventspec.Spec) {
 		s.Prices.Types[i].Removed = s.Prices.Types[i].NeedsCode && rapid.Bool().Draw(t, "type removed")
 	}
 	s.Tiers[0].Removed = rapid.Bool().Draw(t, "tier removed")
+	s.Tiers[0].Description = rapid.SampledFrom([]string{"", "Entry on all days"}).Draw(t, "about the tier")
 	for _, name := range rapid.SliceOfNDistinct(rapid.StringMatching(`[a-z]{1,9}`), 0, 3, rapid.ID).Draw(t, "questions") {
 		q := eventspec.Question{
 			Name:      name,

@@ -10,6 +10,9 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
@@ -145,4 +148,23 @@ func TestPriceTypesWhenAnEarlyPriceEnds(t *testing.T) {
 	child := shop.PriceTypesRequest{Seats: []shop.SeatPriceTypeRequest{{Index: 0, PriceType: "Child"}}}
 	want(b.api(s, "POST", path+"/price-types", child).want(200).hold(),
 		"[[1300 2100 1300] [1600 1600 1300] [2100 2100 1300]]")
+}
+
+func TestCheckoutHasTheOrganizersTermsAndTranslations(t *testing.T) {
+	spec := familySpec()
+	spec.Organization = "acme"
+	g := newTestCluster(t, spec)
+	for _, c := range []command.Command{
+		&command.PutProfile{Organization: "acme", Profile: organization.Profile{TermsURL: "https://example.org/terms"}},
+		&command.PutTranslations{Organization: "acme",
+			Translations: []organization.Translation{{Language: "de", Original: "Adult", Text: "Erwachsene"}}},
+	} {
+		must(t, conn.Of(g.client).SubmitToDirectory(t.Context(), c))
+	}
+	s := g.serve()
+	b := newBrowser(t)
+	b.hold(s, theSeats(0, 1))
+	page := b.get(s, "/e/family/checkout?lang=de").want(200)
+	page.find(`(<a href="https://example.org/terms"[^>]*>Für diese Bestellung)`)
+	page.wantText("Erwachsene × 2").wantNoText("Adult")
 }
