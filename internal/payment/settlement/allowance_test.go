@@ -109,9 +109,10 @@ func (y *year) sell(orders int) {
 func TestAYearStaysWithinTheAllowanceOfReads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const (
-			events, ordersEach = 5000, 5
-			runsPerDay         = int(day / ReconcileEveryDefault)
-			busyRuns           = 365 * runsPerDay
+			events     = 5000
+			ordersEach = 5
+			runsPerDay = int(day / ReconcileEveryDefault)
+			busyRuns   = 365 * runsPerDay
 		)
 		y := &year{reads: map[int64]int{}}
 		w, err := New(t.Context(), Config{Client: &client.Client{}, Provider: y, Name: "w", Account: "acct"})

@@ -30,7 +30,8 @@ const (
 	// reports. Card networks allow a dispute for about 120 days.
 	sweepOffloadedFor = 180 * day
 	// A sweep compares this many pages at a time. Fewer would load the same offloaded events more often.
-	sweepPagesMin, sweepPagesMax = 24, 200
+	sweepPagesMin = 24
+	sweepPagesMax = 200
 )
 
 // reconciler has what one run of the periodic reconciliation leaves to the next. Losing it only delays the sweep.
