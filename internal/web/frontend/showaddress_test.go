@@ -21,6 +21,8 @@ func TestTheAddressOfAShowOutlivesItsFirstDate(t *testing.T) {
 	b := newBrowser(t)
 	b.get(f, "/e/opera").want(200)
 	g.clock.advance(72 * time.Hour)
+	g.cluster.SetWall(g.clock.now()) // the shard says when a date is over
+	g.cluster.Advance(time.Second)
 	until(t, "the address leads on", func() bool { return b.get(f, "/e/opera").header.Get("Location") == "/e/opera-again" })
 	b.get(f, "/e/opera?date=this").want(200)
 }

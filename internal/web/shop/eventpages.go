@@ -29,7 +29,7 @@ func (s *Service) redirectToNextDate(r *server.Request, show string) bool {
 		return false
 	}
 	for _, date := range index.datesOf[show] {
-		if e, err := s.cfg.Events.Get(r.Context(), date.Name); err == nil && !s.isPast(e.Spec()) {
+		if e, err := s.cfg.Events.Get(r.Context(), date.Name); err == nil && !e.Settings().IsPast() {
 			next := url.URL{Path: "/e/" + date.Name, RawQuery: r.URL.RawQuery}
 			http.Redirect(r.Writer, r.Request, next.String(), http.StatusFound)
 			return true
@@ -38,14 +38,10 @@ func (s *Service) redirectToNextDate(r *server.Request, show string) bool {
 	return false
 }
 
-func (s *Service) isPast(spec *eventspec.Spec) bool {
-	return spec.Status == eventspec.StatusCancelled || spec.IsOver(s.cfg.Now().UnixMilli())
-}
-
 func (s *Service) eventPage(r *server.Request) error {
 	// An event that has got further dates has the name of its show. Only ?date=this asks for the date itself.
-	spec := r.Event.Spec()
-	if spec.Name == spec.ShowName() && s.isPast(spec) && !r.URL.Query().Has("date") && s.redirectToNextDate(r, spec.Name) {
+	e := r.Event.Settings()
+	if e.IsPast() && e.Name == e.Spec.ShowName() && !r.URL.Query().Has("date") && s.redirectToNextDate(r, e.Name) {
 		return nil
 	}
 	if isNewcomer(r) && r.Event.ArrivalSpike.Record(s.cfg.Now()) {
