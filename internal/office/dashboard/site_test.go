@@ -48,7 +48,7 @@ type site struct {
 	secrets *clustersecret.Secrets
 	event   holdfast.EventRef
 	ahead   atomic.Int64 // offset of the frontend's clock, in nanoseconds
-	reads   atomic.Int64 // of single events, by the frontend or by client
+	reads   atomic.Int64 // of single events, to answer HTTP requests
 	log     record
 	mails   record
 }
@@ -117,7 +117,8 @@ func newSite(t *testing.T, changes ...func(*eventspec.Spec)) *site {
 
 func (s *site) countRead(ctx context.Context, method string, request, reply any, cc *grpc.ClientConn,
 	invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
-	if r, ok := request.(*api.ReadRequest); ok && r.GetRead() == query.Event.Name {
+	forRequest := ctx.Value(http.ServerContextKey) != nil // the frontend also reads events in the background
+	if r, ok := request.(*api.ReadRequest); ok && forRequest && r.GetRead() == query.Event.Name {
 		s.reads.Add(1)
 	}
 	return invoke(ctx, method, request, reply, cc, opts...)

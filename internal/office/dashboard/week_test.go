@@ -106,6 +106,9 @@ func TestListsOfEventsReadOnlyWhatTheyShow(t *testing.T) {
 
 	get("/dashboard/", 12).want(200, "New Play 54", "New Play 43", "Nothing is on tonight").lacks("New Play 42", "Old Play")
 	first := get("/dashboard/events", 50).want(200, "New Play 54", "New Play 05").lacks("New Play 04", "Old Play")
+	if s.reads.Load() < 50 {
+		t.Fatal("the reads of the list were not counted")
+	}
 	get(first.find(`rel="next" href="([^"]+)"`), 7).want(200, "New Play 04", "Winter Gala").lacks("New Play 05", `rel="next"`)
 	past := get("/dashboard/events?list=past", 2).want(200, "Old Play 0", "Finished").lacks("New Play")
 	if strings.Index(past.text, "Old Play 2") > strings.Index(past.text, "Old Play 0") {
