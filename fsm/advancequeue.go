@@ -174,8 +174,8 @@ func (m *Machine) advanceQueue(c *command.AdvanceQueue) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
-	case e.saleState != holdfast.SaleOpen:
-		return e.saleRefusal()
+	case m.state.leadingDate(e).saleState != holdfast.SaleOpen:
+		return m.state.leadingDate(e).saleRefusal()
 	case m.state.pausedAfterRestore:
 		return holdfast.EventPaused
 	case e.queue == nil || e.queue.state == holdfast.QueueUnopened:
@@ -207,7 +207,9 @@ func (m *Machine) advanceQueue(c *command.AdvanceQueue) holdfast.Outcome {
 		q.calledUpTo += holdfast.QueuePosition(n)
 		q.admission.recordCall(q.calledUpTo, m.state.clock, rules.CallMs)
 		m.markQueueChanged(e)
-		m.markOffersDue(e)
+		for date := range m.state.datesIn(e) {
+			m.markOffersDue(date)
+		}
 	}
 	return holdfast.OK
 }
@@ -234,7 +236,7 @@ func (m *Machine) countCallable(
 ) (uint32, holdfast.LimitedBy) {
 	q := e.queue
 	ceiling, rate := q.activeLimits(rules)
-	public := e.units.OnSale()
+	public := m.state.stockOfRoom(e)
 	free := public[holdfast.Free]
 	sessions := q.entriesByState[holdfast.EntryAdmitted]
 	showUpRate := max(q.admission.showUpRate, averageUnit/16) // call at most 16 visitors for each free place
@@ -288,7 +290,7 @@ func (m *Machine) updateTurnClock(e *event) {
 	if q == nil {
 		return
 	}
-	switch stop := q.paused || e.saleState != holdfast.SaleOpen || m.state.pausedAfterRestore; {
+	switch stop := q.paused || m.state.leadingDate(e).saleState != holdfast.SaleOpen || m.state.pausedAfterRestore; {
 	case stop && q.timersPausedAt == 0:
 		q.timersPausedAt = max(m.state.clock, 1)
 	case !stop && q.timersPausedAt != 0:

@@ -24,6 +24,17 @@ func (m *Machine) executeAudited(cmd []byte) holdfast.Outcome {
 	return outcome
 }
 
+// auditDate adds the change of another date than that of an audited PutEvent to the audit log. Call it before the change.
+func (m *Machine) auditDate(e *event, put *command.PutEvent) {
+	if m.auditedAuthor == "" {
+		return
+	}
+	cmd := command.Encode(put)
+	m.state.audit.Add(&auditlog.Record{Index: m.state.index, WallMs: m.state.wallMs, Author: m.auditedAuthor,
+		Outcome: holdfast.OK, Command: command.WithoutSecrets(cmd), Before: m.undoCommand(cmd),
+		Organization: e.spec.Organization})
+}
+
 // undoCommand returns an encoded command that would undo cmd. The audit log stores it in Record.Before, to show the
 // previous setting.
 func (m *Machine) undoCommand(cmd []byte) []byte {
@@ -48,8 +59,9 @@ func (m *Machine) undoCommand(cmd []byte) []byte {
 			old = &command.SetSale{State: e.saleState}
 		}
 	case command.KindFor[command.SetQueue]():
-		if c, err := command.DecodeAs[command.SetQueue](&m.decoder, cmd); err == nil && e.queue != nil {
-			old = e.queueSetting(c.Change)
+		room := m.state.roomOf(e)
+		if c, err := command.DecodeAs[command.SetQueue](&m.decoder, cmd); err == nil && room.queue != nil {
+			old = room.queueSetting(c.Change)
 		}
 	}
 	if old == nil {

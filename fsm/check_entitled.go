@@ -110,8 +110,9 @@ func (c *checker) checkCodeAndTurn(e *event, slot uint32, units []holdfast.SeatI
 	}
 	if e.needsSession && h.State != holdfast.HoldSold && !isOffer(h.ID) {
 		// With many open holds, the end of one can end the session.
-		state, queued := c.queueStateOf(h.Buyer)
-		if !queued || state != holdfast.EntryAdmitted && !e.rules.ManyOpenHolds {
+		// So can an offer of another date's waitlist.
+		state, queued := c.queueStateOf(c.findBuyer(c.state.roomOf(e), c.state.buyers.At(h.Buyer).ID))
+		if !queued || state != holdfast.EntryAdmitted && !e.rules.ManyOpenHolds && len(e.otherDates) == 0 {
 			wrong("belongs to a buyer who has no turn")
 		}
 	}

@@ -91,7 +91,8 @@ func (c *checker) checkQueueEntry(slot uint32, b *buyerRecord, tally *queueRecou
 	tally.numbers[b.QueueNumber] = true
 	c.require(b.QueuePosition < max(e.queue.tail, 1), RuleQueue, "%s has position %d, but the queue ends at %d",
 		b.ID, b.QueuePosition, e.queue.tail)
-	idle := state == holdfast.EntryAdmitted && b.NewestHold == 0
+	c.require(!b.isAway() || c.holdOnOtherDate(e, b.ID) != 0, RuleSession, "%s is away without a hold", b.ID)
+	idle := state == holdfast.EntryAdmitted && b.NewestHold == 0 && !b.isAway()
 	if idle {
 		tally.idleSessions++
 		c.require(b.sessionDeadline() > c.state.clock, RuleOverdue,

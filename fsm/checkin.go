@@ -88,7 +88,7 @@ func (s *state) usedTickets(o *orderRecord) (used, inside ticketSet) {
 		if last != nil {
 			used |= 1 << index
 		}
-		if last != nil && !last.Out {
+		if last != nil && !last.Out && e.isSameVisit(t, last.AtMs, s.wallMs) {
 			inside |= 1 << index
 		}
 	}
@@ -107,12 +107,31 @@ func (m *Machine) emptyHouse(e *event) {
 	}
 }
 
-// addScansToView sets the fields of a ticket's view that its scans decide.
-func (e *event) addScansToView(t *ticketRecord, v *holdfast.Ticket) {
+// daysOf returns the days on each of which a ticket enters once; none if it enters once in all.
+func (e *event) daysOf(t *ticketRecord) holdfast.DaySet {
+	if len(e.dayEnds) == 0 {
+		return 0
+	}
+	return e.spec.Tiers[e.units.Tier(t.Seat)].DaysOf(len(e.dayEnds))
+}
+
+// isSameVisit reports whether two times are on one day, or the ticket enters only once in all.
+func (e *event) isSameVisit(t *ticketRecord, aMs, bMs int64) bool {
+	return e.daysOf(t) == 0 || e.dayEnds.DayAt(aMs) == e.dayEnds.DayAt(bMs)
+}
+
+// addScansToView sets the fields of a ticket's view that its days and its scans decide.
+func (e *event) addScansToView(t *ticketRecord, v *holdfast.Ticket, nowMs int64) {
+	v.Days = e.daysOf(t)
 	if last, _ := e.scansAround(t, 0); last != nil {
-		v.Inside = !last.Out
+		v.Inside = !last.Out && e.isSameVisit(t, last.AtMs, nowMs)
 		v.Door = last.door()
 		v.ScannedAt = holdfast.WallTime(last.AtMs)
+	}
+	for _, x := range e.scansOf(t) {
+		if day := e.dayEnds.DayAt(x.AtMs); v.Days != 0 && x.counts() && day < len(e.dayEnds) {
+			v.DaysEntered = v.DaysEntered.With(day)
+		}
 	}
 }
 
@@ -120,8 +139,9 @@ func (e *event) addScansToView(t *ticketRecord, v *holdfast.Ticket) {
 func (s *state) doorTicket(o *orderRecord, details *orderDetails, index int, t *ticketRecord) holdfast.DoorTicket {
 	h := s.holds.At(o.Hold)
 	v := s.ticketView(o, details, index, t)
-	return v.AtDoor(holdfast.TicketRef{Order: o.Code, Number: v.Number, Event: s.events[h.Event].id,
-		Check: h.ID.Order().Check(), Version: v.Version}, details.InvoiceOpen)
+	e := s.events[h.Event]
+	ref := holdfast.TicketRef{Order: o.Code, Number: v.Number, Event: e.id, Check: h.ID.Order().Check(), Version: v.Version}
+	return v.AtDoor(ref, e.units.Tier(t.Seat), details.InvoiceOpen)
 }
 
 // findScannedTicket returns the slots of the order and of the ticket with this order code and number, or zeros.
@@ -203,11 +223,12 @@ func (m *Machine) verdictOf(e *event, c *command.Scan, atMs int64) (holdfast.Ver
 	}
 	o := m.state.orders.At(order)
 	details := m.state.detailsOf(o)
+	at := holdfast.ScanSetting{Out: c.Out, Vouchers: c.Vouchers, Admits: e.spec.Admitted(c.Door), Day: e.dayEnds.DayAt(atMs)}
 	t := m.state.doorTicket(o, &details, int(c.Ticket.Number)-1, m.state.tickets.At(slot))
-	switch v := t.Verdict(c.Ticket, c.Out, c.Vouchers); {
+	switch v := t.Verdict(c.Ticket, at); {
 	case v == holdfast.ScanUnknown:
 		return v, 0
-	case (v == holdfast.ScanWelcome || v == holdfast.ScanAlreadyIn) && e.spec.IsOver(atMs):
+	case (v == holdfast.ScanWelcome || v == holdfast.ScanAlreadyIn || v == holdfast.ScanWrongDay) && e.spec.IsOver(atMs):
 		return holdfast.ScanEventOver, slot
 	default:
 		return v, slot
@@ -338,10 +359,12 @@ func (s *state) scanView(e *event, slot uint32) (v holdfast.Scan, surplus bool) 
 		return v, surplus
 	}
 	other, after := e.scansAround(t, slot)
-	if surplus = v.Admitted() && other != nil && !other.Out; v.Admitted() && !surplus {
+	isEntryOfThisVisit := func(y *scanRecord) bool { return y != nil && !y.Out && e.isSameVisit(t, x.AtMs, y.AtMs) }
+	surplus = v.Admitted() && isEntryOfThisVisit(other)
+	if v.Admitted() && !surplus {
 		other = after
 	}
-	if other != nil && !other.Out {
+	if isEntryOfThisVisit(other) {
 		v.Conflict = v.Admitted()
 		v.OtherDoor = other.door()
 		v.OtherAt = holdfast.WallTime(other.AtMs)
@@ -401,22 +424,18 @@ func (sv *StateView) Scans(id holdfast.EventID, q query.ScansRequest, step func(
 func (sv *StateView) Attendance(id holdfast.EventID) (a holdfast.Attendance) {
 	s := &sv.state
 	e := sv.event(id)
+	a.Days = slices.Grow(a.Days, len(e.dayEnds))[:len(e.dayEnds)]
+	a.Today = e.dayEnds.DayAt(s.wallMs)
 	for _, o := range s.ordersOf(e) {
 		details := s.detailsOf(o)
 		for index, t := range s.ticketsOf(o) {
 			if t.Extra {
 				continue
 			}
-			last, _ := e.scansAround(t, 0)
-			if last != nil || s.ticketStatus(o, &details, index) == holdfast.TicketValid {
-				a.Tickets++
-			}
-			if last != nil {
-				a.Arrived++
-				if !last.Out {
-					a.Inside++
-				}
-			}
+			var v holdfast.Ticket
+			e.addScansToView(t, &v, s.wallMs)
+			v.Status = s.ticketStatus(o, &details, index)
+			countGuest(&a, &v)
 		}
 	}
 	doors := map[string]holdfast.DoorCount{}
@@ -450,6 +469,29 @@ func (sv *StateView) Attendance(id holdfast.EventID) (a holdfast.Attendance) {
 		a.Doors = append(a.Doors, doors[name])
 	}
 	return a
+}
+
+func countGuest(a *holdfast.Attendance, t *holdfast.Ticket) {
+	expected := t.DaysEntered
+	if t.Status == holdfast.TicketValid {
+		expected |= t.Days
+	}
+	for day := range expected.All() {
+		a.Days[day].Tickets++
+	}
+	for day := range t.DaysEntered.All() {
+		a.Days[day].Arrived++
+	}
+	arrived := t.Door != ""
+	if arrived || t.Status == holdfast.TicketValid {
+		a.Tickets++
+	}
+	if arrived {
+		a.Arrived++
+	}
+	if t.Inside {
+		a.Inside++
+	}
 }
 
 // writeScans writes one part for each event that has scans.
@@ -519,8 +561,8 @@ func (x *scanRecord) read(f *frame.Reader) {
 	x.Earlier = f.Bool()
 	x.GivenUp = f.Bool()
 	x.DoorBytes = f.U8()
-	if x.DoorBytes > holdfast.DoorBytesMax || x.Verdict == 0 ||
-		x.Verdict >= holdfast.ScanInvalid {
+	if x.DoorBytes > holdfast.DoorBytesMax || x.Verdict == 0 || x.Verdict == holdfast.ScanInvalid ||
+		x.Verdict > holdfast.ScanWrongDoor {
 		f.Fail("a scan with the verdict %d and a door of %d bytes", x.Verdict, x.DoorBytes)
 		x.DoorBytes = 0
 	}
@@ -558,7 +600,8 @@ func (c *checker) checkScans() {
 			if int(x.Author) > len(e.life.Cashiers) {
 				c.require(false, RuleIndex, "%s has the unknown author %d", x.ID, x.Author)
 			}
-			if x.Verdict == holdfast.ScanWelcome && !x.Offline && !e.wasOutBefore(x) {
+			admittedOnline := x.Verdict == holdfast.ScanWelcome && !x.Offline && want != nil
+			if admittedOnline && slot > e.life.ScansUnderOtherDays && !e.wasOutBefore(want, x) {
 				c.require(false, RuleEntersOnce, "%s admitted %s, which was inside", x.ID, x.Ticket)
 			}
 		}
@@ -569,10 +612,11 @@ func (c *checker) checkScans() {
 
 // wasOutBefore reports whether the scans that arrived before x let its ticket enter. An exit that is undone may have
 // counted then.
-func (e *event) wasOutBefore(x *scanRecord) bool {
+func (e *event) wasOutBefore(t *ticketRecord, x *scanRecord) bool {
 	var entry, exit uint32
 	for slot, earlier := range e.scansOf(&ticketRecord{LastScan: x.Previous}) {
 		switch {
+		case !e.isSameVisit(t, earlier.AtMs, x.AtMs):
 		case earlier.Verdict == holdfast.ScanGoodbye && (exit == 0 || e.compareScans(slot, exit) > 0):
 			exit = slot
 		// An offline entry may have been a refusal when x was decided: see repeatScan.

@@ -12,11 +12,11 @@ import (
 // drawQueue runs the lottery that puts the waiting visitors in random order. The event's rules may require a value from
 // a beacon, a public randomness service such as drand, so that nobody can predict the order.
 func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
-	e := m.event(c.Event)
+	e := m.state.roomOf(m.event(c.Event))
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
-	case e.saleState == holdfast.SaleClosed:
+	case m.state.isRoomClosed(e):
 		return holdfast.EventClosed
 	case e.queue == nil || e.queue.state == holdfast.QueueUnopened:
 		return holdfast.QueueNotOpen
@@ -68,7 +68,7 @@ func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
 // RetryAfterMs says how long it is until the draw may go ahead without it.
 func (m *Machine) fillDrawResult(c *command.Draw, o holdfast.Outcome) {
 	m.addEventToResult(c.Event)
-	e := m.event(c.Event)
+	e := m.state.roomOf(m.event(c.Event))
 	if o == holdfast.BeaconPending && e != nil && e.queue != nil && e.queue.state == holdfast.QueueFrozen {
 		rules := e.queueRules()
 		at := rules.Beacon.RoundTimeMs(draw.RoundFor(&rules.Beacon, e.queue.cutOffMs)) + int64(rules.FallbackMs)

@@ -25,7 +25,7 @@ type ticketPlan struct {
 	requested       holdfast.AllocationIndex // the allocation that the command names
 	before          []holdfast.SeatIndex     // the hold's units before the command
 	ticketsBefore   uint32
-	skippedTiers    seating.TierSet      // tiers that a wish has found too dear
+	skippedTiers    holdfast.TierSet     // tiers that a wish has found too dear
 	steps           int                  // that the plan's searches have taken: see seating.StepsMax
 	units           []holdfast.SeatIndex // the hold's units after the command
 	types           [holdfast.UnitsPerHoldMax]holdfast.PriceTypeIndex

@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"slices"
+
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -19,6 +21,8 @@ func (m *Machine) Spec(id holdfast.EventID) *eventspec.Spec {
 // putEvent creates an event or applies a new description to it.
 func (m *Machine) putEvent(c *command.PutEvent) holdfast.Outcome {
 	switch e := m.event(c.Event); {
+	case e == nil && len(c.Dates) > 0:
+		return holdfast.EventUnknown
 	case e == nil:
 		return m.createEvent(c.Event, c.ExpectedVersion, new(c.Spec.AsNew()))
 	case e.spec.Status == eventspec.StatusDeleted:
@@ -58,6 +62,7 @@ func (m *Machine) createEvent(id holdfast.EventID, expectedVersion uint32, spec 
 	m.state.events = append(m.state.events, e)
 	m.eventIndex[id] = e.index
 	m.addDate(e)
+	e.life.Season = m.state.seasonOfNewDate(e)
 	m.announce(e)
 	return holdfast.OK
 }
@@ -80,6 +85,10 @@ func (m *Machine) setSpec(e *event, spec *eventspec.Spec) {
 	e.version++
 	old := e.spec
 	e.spec = spec
+	sameDays := func(a, b eventspec.Tier) bool { return a.Days == b.Days }
+	if !slices.Equal(e.dayEnds, spec.DayEnds()) || !slices.EqualFunc(old.Tiers, spec.Tiers, sameDays) && len(e.dayEnds) > 0 {
+		e.life.ScansUnderOtherDays = uint32(e.scans.Slots())
+	}
 	m.removeUnusedPicture(old.Details.Picture.Hash)
 	e.setRules()
 	m.changeTerms(e)
@@ -91,5 +100,6 @@ func (m *Machine) announce(e *event) {
 	m.markOffersDue(e)
 	m.publishEventChange(e)
 	m.applySchedule(e)
+	m.updateTurnClocks(e)
 	m.updateNextScheduled()
 }

@@ -35,8 +35,13 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 		return holdfast.EventPaused
 	}
 	buyerSlot := m.findBuyer(e, c.Buyer)
+	room := m.state.roomOf(e)
+	entrySlot := buyerSlot
+	if room != e {
+		entrySlot = m.findBuyer(room, c.Buyer)
+	}
 	if e.needsSession {
-		if outcome := m.requireSession(e, buyerSlot); outcome != holdfast.OK {
+		if outcome := m.requireSession(room, entrySlot); outcome != holdfast.OK {
 			return outcome
 		}
 	}
@@ -54,6 +59,11 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	if tickets > uint32(e.rules.SeatsPerHold) {
 		return holdfast.HoldTooLarge
 	}
+	if e.needsSession {
+		if outcome := m.checkOneDateAtATime(e, room, entrySlot); outcome != holdfast.OK {
+			return outcome
+		}
+	}
 	if outcome := m.checkMayHold(e, c.Buyer, buyerSlot, tickets); outcome != holdfast.OK {
 		return outcome
 	}
@@ -66,6 +76,9 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 		buyerSlot = m.addBuyer(e, c.Buyer)
 	}
 	m.addPlannedHold(e, id, buyerSlot, m.state.clock+clockFromMs(e.rules.HoldTTLMs))
+	if room != e {
+		m.goAway(room, entrySlot)
+	}
 	return holdfast.OK
 }
 
@@ -135,7 +148,7 @@ func (m *Machine) checkSwapAccess(e *event, c *command.Swap, isOpen, choosesSeat
 	choosesSeats = isOpen && choosesSeats
 	// A visitor with neither a session nor a hold must not learn whether a code exists.
 	if e.needsSession && (choosesSeats || hasCode && !isOpen) {
-		if state, queued := m.queueStateOf(m.findBuyer(e, c.Buyer)); !queued || state != holdfast.EntryAdmitted {
+		if state, queued := m.queueStateOf(m.findBuyer(m.state.roomOf(e), c.Buyer)); !queued || state != holdfast.EntryAdmitted {
 			return 0, holdfast.SessionRequired
 		}
 	}

@@ -53,7 +53,7 @@ func (m *Machine) linkHold(slot uint32) {
 	}
 	buyer.NewestHold = slot
 	if buyer.QueueEntryState != notInQueue {
-		m.stopIdleTimer(h)
+		m.stopIdleTimer(m.state.events[h.Event], h.Buyer)
 	}
 	m.holdTimers.Add(slot, h.Deadline)
 	m.state.events[h.Event].holdCount++
@@ -98,9 +98,7 @@ func (m *Machine) endHold(slot uint32, endReason holdfast.Outcome) {
 	m.state.endedHolds.Add(h.ID, endReason)
 	// Count abandoned holds for the dashboard.
 	m.state.events[h.Event].activity.DropOuts.Add(endReason == holdfast.HoldExpired, h.Attempt > 0)
-	if m.state.buyers.At(h.Buyer).QueueEntryState != notInQueue {
-		m.updateEntryAfterHold(&h, endReason)
-	}
+	m.updateEntriesAfterHold(&h, endReason)
 }
 
 // setDeadline changes a hold's deadline.

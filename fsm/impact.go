@@ -62,6 +62,7 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 		}
 		if soldTiers[i] {
 			text(field, t.Name, next.Tiers[i].Name, 0)
+			add(losesDay(old, next, i), "days", holdfast.NotificationEventChanged, "%q is for other days or times", t.Name)
 		}
 	}
 	for i, t := range old.Prices.Types {
@@ -81,6 +82,24 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 		"refunds at a buyer's request no longer include the fees")
 	text("checkout.fees.name", old.PaymentRules.FeeName, next.PaymentRules.FeeName, 0)
 	return impacts
+}
+
+// losesDay reports whether a tier is no longer for one of its days, or that day starts at another time.
+func losesDay(old, next *eventspec.Spec, tier int) bool {
+	isKept := func(was eventspec.Day) bool {
+		for day := range next.Tiers[tier].DaysOf(len(next.Days)).All() {
+			if !timeChanges(was.Starts, next.Days[day].Starts) {
+				return true
+			}
+		}
+		return false
+	}
+	for day := range old.Tiers[tier].DaysOf(len(old.Days)).All() {
+		if !isKept(old.Days[day]) {
+			return true
+		}
+	}
+	return len(old.Days) == 0 && !old.Tiers[tier].Extra && next.Tiers[tier].Days != 0
 }
 
 // zoneShiftMsMax is the most that the instant of a local time can move when its time zone or the zone's rules change.

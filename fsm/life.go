@@ -53,6 +53,11 @@ type eventLife struct {
 	// guests home. Offline scans from before are judged by them.
 	CancelledMs int64 `cbor:"26,keyasint,omitzero"`
 	EmptiedMs   int64 `cbor:"27,keyasint,omitzero"`
+	// ScansUnderOtherDays is the number of scans at the latest change of the event's days. The audit cannot judge those.
+	ScansUnderOtherDays uint32 `cbor:"28,keyasint,omitzero"`
+	// Season is the first of the dates that were on sale together with this one; 0 if that is the show's first. Only they
+	// can share a waiting room, so that a revival gets a new draw.
+	Season holdfast.EventID `cbor:"29,keyasint,omitzero"`
 }
 
 // lifeBytesMax limits an encoded eventLife. A remembered seat has up to four names.

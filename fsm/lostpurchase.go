@@ -94,7 +94,7 @@ func (e *event) parsePurchase(b []byte) (p purchase, ok bool) {
 // recoverPurchase makes the order of a captured payment that the shard does not know, while sales are suspended after a
 // restore. The order gets the id, seats and prices that it had, so the buyer's link and tickets work again. The rules
 // for new holds do not apply, because the buyer has passed them once. It returns false and changes nothing if a seat is
-// sold or blocked, or the amount is not the one that the purchase costs.
+// sold or blocked, a day is full, or the amount is not the one that the purchase costs.
 func (m *Machine) recoverPurchase(e *event, c *command.ReportUnmatchedPayment) bool {
 	if !m.state.pausedAfterRestore || !c.Captured || e.life.Over || e.spec.Status == eventspec.StatusCancelled ||
 		e.saleState == holdfast.SaleDraft || c.Hold.IsZero() || c.Attempt > holdfast.AttemptsMax ||
@@ -124,10 +124,16 @@ func (m *Machine) recoverPurchase(e *event, c *command.ReportUnmatchedPayment) b
 			ended = append(ended, owner)
 		}
 	}
+	var freed []holdfast.SeatIndex
 	for _, slot := range ended {
-		if h := m.state.holds.At(slot); h.State == holdfast.HoldSold || h.Event != e.index {
+		h := m.state.holds.At(slot)
+		if h.State == holdfast.HoldSold || h.Event != e.index {
 			return false
 		}
+		freed = e.unitsOf(h, freed)
+	}
+	if e.units.CheckDays(bought.units, freed) != holdfast.OK {
+		return false
 	}
 	if bought.promo != nil {
 		p.Promo = bought.promo.Code

@@ -24,10 +24,14 @@ func (m *Machine) applyPhase(e *event) {
 		if phase != e.phaseIndex && e.queue != nil {
 			m.endPhaseQueue(e)
 		}
+		if phase != e.phaseIndex {
+			m.clearWaitlistPositions(e)
+		}
 		e.phaseIndex = phase
 		e.setRules()
 		m.changeTerms(e)
 		e.units.SetSpec(e.spec, soldAs)
+		m.updateTurnClocks(e)
 		m.markOffersDue(e)
 	}
 	switch open := e.phaseOpen(m.state.wallMs); {
@@ -44,12 +48,6 @@ func (m *Machine) applyPhase(e *event) {
 // start a new queue. Holds stay until their deadline. Visitors stay on the waitlist only if they left an email address.
 func (m *Machine) endPhaseQueue(e *event) {
 	m.dropWaitlistEntries(e, false)
-	// Positions in the old queue mean nothing in the next one. Clear them, and keep the waitlist's order in Arrival.
-	for i, slot := range e.waitlist {
-		r := m.state.waitlist.Edit(slot)
-		r.Position = 0
-		r.Arrival = uint32(i)
-	}
 	for slot, b := range m.state.buyers.All() {
 		if b.Event != e.index || b.QueueEntryState == notInQueue {
 			continue
@@ -71,6 +69,16 @@ func (m *Machine) endPhaseQueue(e *event) {
 	e.activity.EndQueue()
 }
 
+// clearWaitlistPositions keeps the waitlist's order in Arrival, because positions in one phase's queue mean nothing in the
+// next.
+func (m *Machine) clearWaitlistPositions(e *event) {
+	for i, slot := range e.waitlist {
+		r := m.state.waitlist.Edit(slot)
+		r.Position = 0
+		r.Arrival = uint32(i)
+	}
+}
+
 // setRules recomputes the event's cached rules from its spec and its current sale phase.
 func (e *event) setRules() {
 	var rules eventspec.HoldRules
@@ -78,6 +86,7 @@ func (e *event) setRules() {
 	e.rules = rules.WithDefaults()
 	e.paymentRules = e.spec.PaymentRules.WithDefaults()
 	e.needsSession = e.queueSpec.Enabled
+	e.dayEnds = e.spec.DayEnds()
 	e.priceTypeCount = e.spec.PriceTypes()
 	e.audience = eventspec.ForEveryone
 	if phase := e.currentPhase(); phase != nil {

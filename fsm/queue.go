@@ -36,6 +36,10 @@ func (m *Machine) openQueue(c *command.OpenQueue) holdfast.Outcome {
 		return holdfast.EventClosed
 	case !e.queueSpec.Enabled:
 		return holdfast.QueueNotOpen
+	case m.state.roomOf(e) != e:
+		e.publish()
+		m.announce(e)
+		return holdfast.OK
 	case e.queue != nil && e.queue.secret == c.Secret:
 		return holdfast.OK
 	case e.queue != nil:
@@ -50,7 +54,7 @@ func (m *Machine) openQueue(c *command.OpenQueue) holdfast.Outcome {
 		batchChain: draw.EmptyChain(e.id),
 		admission:  newAdmissionState(m.state.clock),
 	}
-	if e.saleState != holdfast.SaleOpen || m.state.pausedAfterRestore {
+	if m.state.leadingDate(e).saleState != holdfast.SaleOpen || m.state.pausedAfterRestore {
 		e.queue.timersPausedAt = m.state.clock
 	}
 	m.markQueueChanged(e)
@@ -64,7 +68,7 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
-	case e.saleState == holdfast.SaleClosed:
+	case m.state.isRoomClosed(e):
 		return holdfast.EventClosed
 	case e.queue == nil || e.queue.state == holdfast.QueueUnopened:
 		return holdfast.QueueNotOpen
@@ -172,7 +176,7 @@ func (m *Machine) fillJoinBatchResult(c *command.JoinBatch, o holdfast.Outcome) 
 
 // setQueue changes one setting of a queue: see holdfast.QueueChange.
 func (m *Machine) setQueue(c *command.SetQueue) holdfast.Outcome {
-	e := m.event(c.Event)
+	e := m.state.roomOf(m.event(c.Event))
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
@@ -207,7 +211,9 @@ func (m *Machine) setQueue(c *command.SetQueue) holdfast.Outcome {
 		}
 	case holdfast.QueueClose:
 		q.state = holdfast.QueueOver
-		m.markOffersDue(e)
+		for date := range m.state.datesIn(e) {
+			m.markOffersDue(date)
+		}
 	}
 	m.markQueueChanged(e)
 	m.updateNextScheduled()
@@ -244,9 +250,9 @@ func (m *Machine) leaveQueue(c *command.LeaveQueue) holdfast.Outcome {
 		return holdfast.OK
 	case hasEntry && state == holdfast.EntryFinished:
 		return holdfast.QueueEntryUsed
-	case slot != 0 && m.state.buyers.At(slot).NewestHold != 0:
+	case slot != 0 && (m.state.buyers.At(slot).NewestHold != 0 || m.state.buyers.At(slot).isAway()):
 		return holdfast.BuyerHasHold
-	case !hasEntry && e.purgesEntries(m.state.wallMs): // it may have had one, which must not be counted twice
+	case !hasEntry && m.state.purgesEntries(e): // it may have had one, which must not be counted twice
 		return holdfast.OK
 	}
 
@@ -274,7 +280,7 @@ func (m *Machine) fillLeaveQueueResult(c *command.LeaveQueue, o holdfast.Outcome
 
 // DrawRecord returns the public record of an event's draw, or the part of it that is public so far.
 func (sv *StateView) DrawRecord(id holdfast.EventID) (*draw.Record, bool) {
-	if e := sv.event(id); e != nil && e.queue != nil {
+	if e := sv.state.roomOf(sv.event(id)); e != nil && e.queue != nil {
 		return e.drawRecord(), true
 	}
 	return nil, false

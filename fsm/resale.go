@@ -33,6 +33,7 @@ func (m *Machine) returnTicket(c *command.ReturnTicket) holdfast.Outcome {
 	ticket := m.state.tickets.Edit(t.slot)
 	ticket.Returns++
 	m.resales[resaleSeat{t.e.index, ticket.Seat}] = t.order
+	t.e.units.SetReturned(ticket.Seat, true)
 	m.record(t.order, changeReturned.of(1<<t.index, 0))
 	return holdfast.OK
 }
@@ -149,9 +150,14 @@ func (m *Machine) takeBackReturn(t *namedTicket) {
 func (m *Machine) endResales(order uint32, tickets ticketSet) {
 	details := m.editDetails(order)
 	o := m.state.orders.At(order)
+	e := m.state.events[m.state.holds.At(o.Hold).Event]
 	for index, t := range m.state.ticketsOf(o) {
 		if (tickets & details.ForResale).has(index) {
-			delete(m.resales, resaleSeat{m.state.holds.At(o.Hold).Event, t.Seat})
+			delete(m.resales, resaleSeat{e.index, t.Seat})
+			e.units.SetReturned(t.Seat, false)
+			if e.units.HasDayLimits() { // other kinds of ticket may use its places now
+				m.markOffersDue(e)
+			}
 		}
 	}
 	details.ForResale &^= tickets
@@ -262,7 +268,9 @@ func (m *Machine) indexResales() {
 		}
 		for index, t := range m.state.ticketsOf(o) {
 			if m.state.orderDetails.At(o.Details).ForResale.has(index) {
-				m.resales[resaleSeat{m.state.holds.At(o.Hold).Event, t.Seat}] = slot
+				e := m.state.events[m.state.holds.At(o.Hold).Event]
+				m.resales[resaleSeat{e.index, t.Seat}] = slot
+				e.units.SetReturned(t.Seat, true)
 			}
 		}
 	}

@@ -60,7 +60,7 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 func (m *Machine) fillReseatResult(c *command.ReseatOrder, outcome holdfast.Outcome) {
 	r := &m.output.result
 	e := m.event(c.Event)
-	if outcome == holdfast.SeatTaken && e != nil && e.validSeats(c.To) {
+	if outcome == holdfast.SeatTaken && e != nil && e.validSeats(c.From) && e.validSeats(c.To) {
 		r.Unavailable = append(r.Unavailable, e.takenDestinations(c)...)
 	}
 }
@@ -72,9 +72,10 @@ func (e *event) validSeats(seats []holdfast.SeatIndex) bool {
 }
 
 // takenDestinations returns the seats in c.To that are unavailable. Seats that the order is giving up (c.From) count as
-// available.
+// available. If a day has no room for the change, no others do.
 func (e *event) takenDestinations(c *command.ReseatOrder) []holdfast.SeatIndex {
+	daysHaveRoom := e.units.CheckDays(c.To, c.From) == holdfast.OK
 	return slices.DeleteFunc(slices.Clone(c.To), func(unit holdfast.SeatIndex) bool {
-		return e.units.State(unit) == holdfast.Free || slices.Contains(c.From, unit)
+		return daysHaveRoom && e.units.State(unit) == holdfast.Free || slices.Contains(c.From, unit)
 	})
 }

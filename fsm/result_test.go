@@ -68,6 +68,7 @@ func TestResultIsSafeForAnyCommandOutcomeAndState(t *testing.T) {
 	key := holdfast.QueueKey{1}
 	for event := holdfast.EventID(1); event <= 4; event++ { // 1 is a draft; the queue of 2 is closed, 3 open, 4 drawn
 		spec := hall()
+		spec.Name = event.String()[len("evt_"):]
 		head := command.Header{Event: event}
 		spec.Queue.Enabled = event > 1
 		s.must(holdfast.OK, &command.PutEvent{Header: head, Spec: spec})

@@ -58,7 +58,7 @@ func (m *Machine) setSaleState(e *event, to holdfast.SaleState) {
 	if e.queue != nil && to == holdfast.SaleClosed {
 		e.queue.saleClosedMs = m.state.wallMs
 	}
-	m.updateTurnClock(e)
+	m.updateTurnClocks(e)
 	m.markOffersDue(e)
 	m.publishEventChange(e)
 }

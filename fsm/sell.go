@@ -284,9 +284,7 @@ func (m *Machine) addOrder(e *event, o orderRecord) uint32 {
 	m.orderChanged(slot)
 	buyerSlot := m.state.holds.At(o.Hold).Buyer
 	m.orderCounts.increment(buyerSlot)
-	if m.state.buyers.At(buyerSlot).QueueEntryState != notInQueue {
-		m.finishQueueEntry(m.state.holds.At(o.Hold))
-	}
+	m.updateEntriesAfterHold(m.state.holds.At(o.Hold), holdfast.OK)
 	m.removeFromWaitlist(e, buyerSlot)
 	return slot
 }

@@ -88,7 +88,7 @@ func (q *queueRecord) drawnPosition(number holdfast.QueueNumber, key holdfast.Qu
 // visitor who has missed their turn is put back in the queue.
 func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 	e := m.event(c.Event)
-	if o := queueRefusal(e); o != holdfast.OK {
+	if o := m.queueRefusal(e); o != holdfast.OK {
 		return o
 	}
 	q := e.queue
@@ -133,11 +133,11 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 }
 
 // queueRefusal returns OK if the event's queue is in use and its draw has taken place, or else the reason for refusing.
-func queueRefusal(e *event) holdfast.Outcome {
+func (m *Machine) queueRefusal(e *event) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
-	case e.saleState == holdfast.SaleClosed:
+	case m.state.isRoomClosed(e):
 		return holdfast.EventClosed
 	case e.queue == nil || e.queue.state == holdfast.QueueUnopened:
 		return holdfast.QueueNotOpen
@@ -199,6 +199,9 @@ func (m *Machine) requireSession(e *event, slot uint32) holdfast.Outcome {
 	if state, ok := m.queueStateOf(slot); !ok || state != holdfast.EntryAdmitted {
 		return holdfast.SessionRequired
 	}
+	if m.state.buyers.At(slot).isAway() {
+		return holdfast.OK
+	}
 	b := m.state.buyers.Edit(slot)
 	// Use max, so that the deadline does not move earlier if the organizer has shortened IdleMs.
 	b.IdleEnds = max(b.IdleEnds, m.state.clock+clockFromMs(e.queueRules().IdleMs))
@@ -207,10 +210,7 @@ func (m *Machine) requireSession(e *event, slot uint32) holdfast.Outcome {
 
 // closeSession ends a session. The caller sets the next state of the buyer's queue entry.
 func (m *Machine) closeSession(e *event, slot uint32) {
-	if m.sessionTimers.Has(slot) {
-		m.sessionTimers.Remove(slot)
-		e.queue.idleSessions--
-	}
+	m.stopIdleTimer(e, slot)
 	startedAt := m.state.buyers.At(slot).SessionEnds - min(clockFromMs(e.queueRules().SessionMs),
 		m.state.buyers.At(slot).SessionEnds)
 	e.queue.admission.recordSession(
@@ -243,30 +243,43 @@ func (m *Machine) requeue(e *event, slot uint32) {
 }
 
 // stopIdleTimer stops the session's timer when its visitor gets a hold. The hold's deadline applies instead.
-func (m *Machine) stopIdleTimer(h *holdRecord) {
-	if m.sessionTimers.Has(h.Buyer) {
-		m.sessionTimers.Remove(h.Buyer)
-		m.state.events[h.Event].queue.idleSessions--
+func (m *Machine) stopIdleTimer(e *event, slot uint32) {
+	if m.sessionTimers.Has(slot) {
+		m.sessionTimers.Remove(slot)
+		e.queue.idleSessions--
 	}
 }
 
-// updateEntryAfterHold updates a buyer's queue entry after their hold has expired or been released. Only expiry also
+// updateEntriesAfterHold updates the queue entries of a hold's buyer, on its date and on others, when the buyer no longer
+// has the hold. end is OK if it was sold.
+func (m *Machine) updateEntriesAfterHold(h *holdRecord, end holdfast.Outcome) {
+	switch e := m.state.events[h.Event]; {
+	case m.state.buyers.At(h.Buyer).QueueEntryState == notInQueue:
+	case end == holdfast.OK:
+		m.finishQueueEntry(e, h.Buyer, h)
+	default:
+		m.updateEntryAfterHold(e, h.Buyer, h, end)
+	}
+	m.updateSessionsAway(h, end)
+}
+
+// updateEntryAfterHold updates a queue entry after its visitor's hold has expired or been released. Only expiry also
 // ends their shopping session. If the seats were offered to the buyer from the waitlist, that offer ends in both cases.
-func (m *Machine) updateEntryAfterHold(h *holdRecord, endReason holdfast.Outcome) {
-	e := m.state.events[h.Event]
-	b := m.state.buyers.At(h.Buyer)
+func (m *Machine) updateEntryAfterHold(e *event, slot uint32, h *holdRecord, endReason holdfast.Outcome) {
+	b := m.state.buyers.At(slot)
+	hasNoHold := b.NewestHold == 0 && !b.isAway()
 	e.queue.admission.totals.Payments += uint64(h.Attempt)
 	e.queue.admission.conversionRate.add(0, 1)
 	switch state, _ := b.queueState(); {
 	case state == holdfast.EntryOffered && isOffer(h.ID):
-		m.moveToBack(e, h.Buyer)
-		m.setQueueState(e, h.Buyer, holdfast.EntrySessionExpired)
+		m.moveToBack(e, slot)
+		m.setQueueState(e, slot, holdfast.EntrySessionExpired)
 	case state != holdfast.EntryAdmitted:
-	case endReason == holdfast.HoldExpired || b.NewestHold == 0 && b.SessionEnds <= m.state.clock:
-		m.expireSession(e, h.Buyer)
-	case b.NewestHold == 0:
-		m.state.buyers.Edit(h.Buyer).IdleEnds = m.state.clock + clockFromMs(e.queueRules().IdleMs)
-		m.startIdleTimer(e, h.Buyer)
+	case endReason == holdfast.HoldExpired || hasNoHold && b.SessionEnds <= m.state.clock:
+		m.expireSession(e, slot)
+	case hasNoHold:
+		m.state.buyers.Edit(slot).IdleEnds = m.state.clock + clockFromMs(e.queueRules().IdleMs)
+		m.startIdleTimer(e, slot)
 	}
 }
 
@@ -277,16 +290,15 @@ func (m *Machine) expireSession(e *event, slot uint32) {
 	m.setQueueState(e, slot, holdfast.EntrySessionExpired)
 }
 
-// finishQueueEntry marks a buyer's queue entry as finished, after they have bought the seats of hold h.
-func (m *Machine) finishQueueEntry(h *holdRecord) {
-	e := m.state.events[h.Event]
+// finishQueueEntry marks a queue entry as finished, after its visitor has bought the seats of hold h.
+func (m *Machine) finishQueueEntry(e *event, slot uint32, h *holdRecord) {
 	e.queue.admission.totals.Payments += uint64(max(h.Attempt, 1))
 	e.queue.admission.conversionRate.add(1, 1)
-	e.queue.admission.ticketsPerOrder.add(e.ticketCount(h), 1)
-	if state, _ := m.queueStateOf(h.Buyer); state == holdfast.EntryAdmitted {
-		m.closeSession(e, h.Buyer)
+	e.queue.admission.ticketsPerOrder.add(m.state.events[h.Event].ticketCount(h), 1)
+	if state, _ := m.queueStateOf(slot); state == holdfast.EntryAdmitted {
+		m.closeSession(e, slot)
 	}
-	m.setQueueState(e, h.Buyer, holdfast.EntryFinished)
+	m.setQueueState(e, slot, holdfast.EntryFinished)
 }
 
 // expireSessions ends the shopping sessions that have expired, in order of deadline and then of buyer. A buyer's
@@ -354,6 +366,9 @@ func (m *Machine) effectiveState(
 	case holdfast.EntryAdmitted:
 		if b.NewestHold != 0 {
 			return state, m.state.holds.At(b.NewestHold).Deadline
+		}
+		if b.isAway() {
+			return state, m.state.holds.At(m.holdOnOtherDate(e, b.ID)).Deadline
 		}
 		return state, b.sessionDeadline()
 	case holdfast.EntryOffered:
@@ -437,8 +452,12 @@ func (m *Machine) sweepBuyers(commandCount int) {
 const entryRetentionMs = 24 * 60 * 60 * 1000
 
 // purgesEntries reports whether the time for which the event's queue keeps its entries is over.
-func (e *event) purgesEntries(wallMs int64) bool {
-	return e.closedForGood() && wallMs-e.queue.saleClosedMs >= entryRetentionMs
+// All dates that could share the queue must be closed for good, so that no entry is used twice.
+func (s *state) purgesEntries(e *event) bool {
+	maySell := func(index uint16) bool {
+		return s.events[index].life.Season == e.life.Season && !s.events[index].closedForGood()
+	}
+	return e.closedForGood() && s.wallMs-e.queue.saleClosedMs >= entryRetentionMs && !slices.ContainsFunc(e.otherDates, maySell)
 }
 
 // purgeQueueEntry reports whether a buyer's queue entry is no longer needed. If so, it subtracts the entry from the
@@ -449,7 +468,7 @@ func (m *Machine) purgeQueueEntry(b *buyerRecord) bool {
 		return true
 	}
 	e := m.state.events[b.Event]
-	if state == holdfast.EntryAdmitted || b.WaitlistSlot != 0 || !e.purgesEntries(m.state.wallMs) {
+	if state == holdfast.EntryAdmitted || b.WaitlistSlot != 0 || !m.state.purgesEntries(e) {
 		return false
 	}
 	e.queue.entriesByState[state]--

@@ -233,7 +233,7 @@ type buyerRecord struct {
 	// The next fields describe the buyer's queue entry: see session.go. The buyer's session ends at the earlier of
 	// SessionEnds and IdleEnds, but not while the buyer has a hold or the queue is paused.
 	SessionEnds   holdfast.Clock         // time limit that activity does not postpone; 0: no session
-	IdleEnds      holdfast.Clock         // inactivity timeout, which activity postpones
+	IdleEnds      holdfast.Clock         // inactivity timeout, which activity postpones; 0 while away: see room.go
 	QueueNumber   holdfast.QueueNumber   // rank in order of arrival
 	QueuePosition holdfast.QueuePosition // rank in order of admission
 	WaitlistSlot  uint32                 // slot in state.waitlist; 0 if the buyer is not on the waitlist
@@ -259,7 +259,8 @@ type event struct {
 	queueSpec      eventspec.QueueRules   // the current phase's queue rules, without defaults: see queueRules
 	audience       eventspec.Audience     // who may buy in the current phase
 	needsSession   bool                   // whether buyers must pass the waiting room before they can hold seats
-	queue          *queueRecord           // nil until OpenQueue
+	queue          *queueRecord           // nil until OpenQueue, and if it uses that of another date: see room.go
+	dayEnds        holdfast.DayEnds       // spec.DayEnds()
 
 	// termsVersion starts at 1, and rises whenever what buyers may hold can have changed: with the spec, the phase, and
 	// the terms of an access code, on any date of its show. It stops at the largest uint16.

@@ -209,7 +209,7 @@ func (s *state) ticketView(o *orderRecord, details *orderDetails, index int, t *
 	v.Version = t.Version
 	v.Refunded = details.Refunded.has(index)
 	v.SeatReturned = details.Returned.has(index)
-	s.events[s.holds.At(o.Hold).Event].addScansToView(t, &v)
+	s.events[s.holds.At(o.Hold).Event].addScansToView(t, &v, s.wallMs)
 	s.addHolderToView(details, index, &v)
 	return v
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/invariant"
 	"github.com/holdfast-db/holdfast/internal/state/seating"
 )
 
@@ -22,30 +23,90 @@ type update struct {
 	refusal *explanation
 	impacts []view.Impact
 
-	renamed       *eventspec.Spec // the current description, with the names that next gives to its parts
-	fromScratch   bool            // the event is unused, so its seats are numbered anew
-	renumbering   *eventspec.Renumbering
-	removal       seating.Removal
-	keptOff       keptOffPlan
-	renumberCodes func() // nil if the event has no access codes
-	revokedCodes  int
+	renamed        *eventspec.Spec // the current description, with the names that next gives to its parts
+	fromScratch    bool            // the event is unused, so its seats are numbered anew
+	renumbering    *eventspec.Renumbering
+	removal        seating.Removal
+	keptOff        keptOffPlan
+	renumberCodes  func() // nil if the event has no access codes
+	revokedCodes   int
+	addedCodeTerms int
+	reshapedSeats  int // see eventspec.Spec.ReshapedSeats
 }
 
-// updateEvent executes PutEvent for an event that exists.
+// updateEvent executes PutEvent for an event that exists. It plans the update of every date before it changes any.
 func (m *Machine) updateEvent(e *event, c *command.PutEvent) holdfast.Outcome {
-	switch u := m.planUpdate(e, &c.Spec); {
-	case u.same:
-		return holdfast.OK
-	case c.ExpectedVersion != e.version:
-		return holdfast.EventChanged
-	case u.refusal != nil:
-		return e.refuse(c, u.refusal)
-	case len(u.impacts) > 0 && !c.Confirm:
-		return e.refuse(c, needsConfirmation(u.impacts))
-	default:
-		m.applyUpdate(e, u)
-		return holdfast.OK
+	puts := c.ForEachDate()
+	if outcome := m.checkDatesOfUpdate(e, puts); outcome != holdfast.OK {
+		return outcome
 	}
+	updates := make([]*update, len(puts))
+	reshapedSeats := 0
+	for i, put := range puts {
+		date := m.event(put.Event)
+		u := m.planUpdate(date, &put.Spec)
+		updates[i] = u
+		reshapedSeats += u.reshapedSeats
+		switch {
+		case u.same:
+		case put.ExpectedVersion != date.version:
+			return holdfast.EventChanged
+		case u.refusal != nil:
+			return e.refuse(c, u.refusal)
+		case reshapedSeats > reshapedSeatsOfShowMax:
+			return e.refuse(c, conflict("sections", "this removes or reshapes more than %d seats on all dates together: "+
+				"keep them and block them", reshapedSeatsOfShowMax))
+		case len(u.impacts) > 0 && !c.Confirm:
+			return e.refuse(c, needsConfirmation(u.impacts))
+		}
+	}
+	if !m.state.accessCodes.HasRoomFor(addedCodeTerms(updates)) {
+		return e.refuse(c, noRoomForCodes())
+	}
+
+	for i, put := range puts {
+		if updates[i].same {
+			continue
+		}
+		date := m.event(put.Event)
+		if i > 0 {
+			m.auditDate(date, put)
+			refusal := m.planCodes(date, updates[i]) // again, because the dates before it have changed the table
+			invariant.Require(refusal == nil, "the codes of a date no longer fit")
+		}
+		m.applyUpdate(date, updates[i])
+	}
+	return holdfast.OK
+}
+
+// reshapedSeatsOfShowMax is eventspec.ReshapedSeatsMax for all dates of one command.
+const reshapedSeatsOfShowMax = 4 * eventspec.ReshapedSeatsMax
+
+// checkDatesOfUpdate returns OK if the commands are for dates of the event's show, and one command may change them all.
+func (m *Machine) checkDatesOfUpdate(e *event, puts []*command.PutEvent) holdfast.Outcome {
+	units := e.units.Len()
+	for _, put := range puts[1:] {
+		date := m.event(put.Event)
+		if date == nil || !slices.Contains(e.otherDates, date.index) {
+			return holdfast.EventUnknown
+		}
+		units += date.units.Len()
+	}
+	if units > command.PutUnitsMax {
+		return e.refuse(puts[0], conflict("dates", "one command can change dates with %d seats in all", command.PutUnitsMax))
+	}
+	return holdfast.OK
+}
+
+func addedCodeTerms(updates []*update) (count int) {
+	for _, u := range updates {
+		count += u.addedCodeTerms
+	}
+	return count
+}
+
+func noRoomForCodes() *explanation {
+	return conflict("codes", "the shard has no room for the changed terms of the event's access codes")
 }
 
 // Plan says what applying a valid description to an event would do. It returns false if the shard does not have the
@@ -91,7 +152,7 @@ func (m *Machine) planUpdate(e *event, written *eventspec.Spec) *update {
 		return u
 	}
 	for _, check := range []func(*event, *update) *explanation{
-		m.checkDetails, m.planSeats, m.checkLocked, m.checkLetterheads, m.planCodes,
+		m.checkDetails, m.planSeats, m.checkDays, m.checkLocked, m.checkLetterheads, m.planCodes,
 	} {
 		u.refusal = check(e, u)
 		if u.refusal != nil {
@@ -131,9 +192,10 @@ func (m *Machine) mergeDescription(e *event, u *update) *explanation {
 	u.fromScratch = m.isUnused(e) && len(old.RemovedUnits()) == 0
 	if !u.fromScratch {
 		u.renamed = old.RenamedLike(next)
-		if seats := next.ReshapedSeats(u.renamed); seats > eventspec.ReshapedSeatsMax {
+		u.reshapedSeats = next.ReshapedSeats(u.renamed)
+		if u.reshapedSeats > eventspec.ReshapedSeatsMax {
 			return conflict("sections", "this removes or reshapes %d seats of an event in use, at most %d: "+
-				"keep them and block them, or create another event", seats, eventspec.ReshapedSeatsMax)
+				"keep them and block them, or create another event", u.reshapedSeats, eventspec.ReshapedSeatsMax)
 		}
 		*next = next.MergedInto(u.renamed)
 		next.RemovedQuestions = slices.DeleteFunc(old.AllQuestions(), func(q eventspec.Question) bool {
@@ -216,13 +278,27 @@ func (m *Machine) planSeats(e *event, u *update) *explanation {
 	return nil
 }
 
+// checkDays refuses to give a day more tickets than places.
+func (m *Machine) checkDays(e *event, u *update) *explanation {
+	limits := u.next.DayLimits()
+	used := limits.Used(e.units.Stock())
+	for day, capacity := range limits.Capacity {
+		if used[day] > int(capacity) {
+			return conflict(fmt.Sprintf("days[%d].capacity", day), "buyers have %d tickets for %s, so it needs as many places",
+				used[day], u.next.Days[day].Name)
+		}
+	}
+	return nil
+}
+
 // checkLocked refuses to change settings on which a draw or a payment depends.
 func (m *Machine) checkLocked(e *event, u *update) *explanation {
 	_, queue := u.next.RulesIn(e.phaseIndex)
 	old := &e.spec.PaymentRules
 	next := &u.next.PaymentRules
+	isInQueue := e.queue != nil || m.state.roomOf(e) != e && e.spec.Status != eventspec.StatusDraft
 	switch {
-	case e.queue != nil && !queue.SameDrawSettings(&e.queueSpec):
+	case isInQueue && !queue.SameDrawSettings(&e.queueSpec):
 		return conflict("queue", "the draw depends on it, and the queue has published its commitment: "+
 			"keep its times and rules")
 	case next.Mode != old.Mode && (m.hasPayments(e) || next.Enabled() != old.Enabled() && len(e.orders) > 0):
@@ -238,13 +314,14 @@ func (m *Machine) planCodes(e *event, u *update) *explanation {
 	if m.state.accessCodes.Len(e.index) == 0 {
 		return nil
 	}
-	commit, lost, fits := m.state.accessCodes.Renumber(e.index, u.renumbering)
+	commit, lost, added := m.state.accessCodes.Renumber(e.index, u.renumbering)
 	switch {
 	case lost.Codes > 0 && e.spec.Status != eventspec.StatusDraft && u.next.Status != eventspec.StatusDeleted:
 		return conflict(lost.Field, "there are access codes for %q: revoke them first, or keep it", lost.Name)
-	case !fits:
-		return conflict("codes", "the shard has no room for the changed terms of the event's access codes")
+	case !m.state.accessCodes.HasRoomFor(added):
+		return noRoomForCodes()
 	}
+	u.addedCodeTerms = added
 	u.renumberCodes = commit
 	u.revokedCodes = lost.Codes
 	return nil

@@ -121,7 +121,16 @@ func (m *Machine) eventView(e *event) view.Event {
 		v.MoreTicketsAt = holdfast.WallTime(e.spec.MoreTicketsMs(m.state.wallMs, v.Allocations))
 	}
 	if e.queueSpec.Enabled {
-		v.Queue = new(e.queueView(m.state.clock).QueueSummary)
+		v.Queue = new(m.state.queueView(m.state.roomOf(e)).QueueSummary)
+		for date := range m.state.datesIn(m.state.roomOf(e)) {
+			v.QueueDates = append(v.QueueDates, date.id)
+		}
+		if slices.Equal(v.QueueDates, []holdfast.EventID{e.id}) {
+			v.QueueDates = nil
+		}
+	}
+	if e.units.HasDayLimits() {
+		v.Stock = e.units.Stock()
 	}
 	return v
 }
@@ -270,12 +279,15 @@ type QueuedEvent struct {
 }
 
 // EventsWithQueue returns the events that are configured to have a waiting room, in order of creation. It leaves out
-// drafts, and events that are over.
+// drafts, dates that use the queue of another, and events that are over unless others still use theirs.
 func (m *Machine) EventsWithQueue() (all []QueuedEvent) {
 	for _, e := range m.state.events {
-		if e.queueSpec.Enabled && e.spec.Status != eventspec.StatusDraft && !e.life.Over {
-			all = append(all, QueuedEvent{ID: e.id, Sale: e.saleState, Suspended: m.state.pausedAfterRestore,
-				Rules: e.queueRules(), Queue: e.queueView(m.state.clock)})
+		if !e.queueSpec.Enabled || e.spec.Status == eventspec.StatusDraft || m.state.roomOf(e) != e {
+			continue
+		}
+		if leading := m.state.leadingDate(e); !leading.life.Over {
+			all = append(all, QueuedEvent{ID: e.id, Sale: leading.saleState, Suspended: m.state.pausedAfterRestore,
+				Rules: e.queueRules(), Queue: m.state.queueView(e)})
 			q := e.queue
 			last := &all[len(all)-1]
 			if q != nil {
@@ -288,19 +300,20 @@ func (m *Machine) EventsWithQueue() (all []QueuedEvent) {
 }
 
 // Queue returns an event's queue. Its state is QueueUnopened until it opens. ok is false if the event has no queue.
+// If the event uses the queue of another date, that is the one returned.
 func (m *Machine) Queue(id holdfast.EventID) (holdfast.Queue, bool) {
 	e := m.event(id)
 	if e == nil || !e.queueSpec.Enabled {
 		return holdfast.Queue{}, false
 	}
-	return e.queueView(m.state.clock), true
+	return m.state.queueView(m.state.roomOf(e)), true
 }
 
-func (e *event) queueView(clock holdfast.Clock) holdfast.Queue {
+func (s *state) queueView(e *event) holdfast.Queue {
 	rules := e.queueRules()
 	q := e.queue
 	v := holdfast.Queue{Event: e.ref(), Rate: rules.RatePerSecond}
-	v.Units = e.units.OnSale().Public()
+	v.Units = s.stockOfRoom(e).Public()
 	v.Ceiling = rules.Ceiling
 	if q == nil {
 		return v
@@ -328,7 +341,7 @@ func (e *event) queueView(clock holdfast.Clock) holdfast.Queue {
 	v.Tail = q.tail
 	v.Sessions = q.entriesByState[holdfast.EntryAdmitted]
 	v.Browsing = q.idleSessions
-	v.Called = q.expectedArrivals(clock, rules.CallMs)
+	v.Called = q.expectedArrivals(s.clock, rules.CallMs)
 	v.Counts = q.countEntries(v.Called)
 	v.Ceiling, v.Rate = q.activeLimits(&rules)
 	v.Waitlisted = uint32(len(e.waitlist))
@@ -395,6 +408,9 @@ func (m *Machine) Visitor(id holdfast.EventID, buyer holdfast.BuyerID) (holdfast
 	}
 	for hold := b.NewestHold; hold != 0; hold = m.state.holds.At(hold).Older {
 		v.Holds = append(v.Holds, m.state.holds.At(hold).ID)
+	}
+	if b.isAway() {
+		v.Holds = append(v.Holds, m.state.holds.At(m.holdOnOtherDate(e, buyer)).ID)
 	}
 	return v, true
 }

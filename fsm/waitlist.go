@@ -56,7 +56,7 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 		return holdfast.CommandReused
 	}
 	e := m.event(c.Event)
-	if o := e.waitlistRefusal(c); o != holdfast.OK {
+	if o := m.waitlistRefusal(e, c); o != holdfast.OK {
 		return o
 	}
 	slot := m.findBuyer(e, c.Key.Buyer())
@@ -118,23 +118,28 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 
 // waitlistRefusal returns OK if the state of the sale and of the queue allows joining the waitlist, or else the reason
 // for refusing. e may be nil. While visitors are queueing for unsold seats, only visitors with a queue entry may join.
-// Otherwise the waitlist would be a way around the waiting room's bot check.
-func (e *event) waitlistRefusal(c *command.JoinWaitlist) holdfast.Outcome {
+// Otherwise the waitlist would be a way around the waiting room's bot check. A date that uses another's queue takes no
+// proof, but knows the visitors who have had their turn there.
+func (m *Machine) waitlistRefusal(e *event, c *command.JoinWaitlist) holdfast.Outcome {
 	switch {
 	case e != nil && e.saleState != holdfast.SaleOpen:
 		return e.saleRefusal()
 	case e != nil && c.WithoutEntry && !e.needsSession:
 		return holdfast.OK
 	}
-	if o := queueRefusal(e); o != holdfast.OK {
+	room := m.state.roomOf(e)
+	if o := m.queueRefusal(room); o != holdfast.OK {
 		return o
 	}
-	units := e.units.OnSale()
+	state, hasEntry := m.queueStateOf(m.findBuyer(room, c.Key.Buyer()))
+	hasTurnInRoom := room != e && hasEntry && state == holdfast.EntryAdmitted
+	othersWait := room.queue.state != holdfast.QueueOver && room.queue.calledUpTo < room.queue.tail
+	units := e.units.Sellable()
 	unsold := units[holdfast.Free] + units[holdfast.Held] + units[holdfast.Paying]
 	switch {
 	case !c.WithoutEntry && !e.validProof(&c.Proof):
 		return holdfast.QueueProofInvalid
-	case c.WithoutEntry && unsold > 0 && e.queue.state != holdfast.QueueOver && e.queue.calledUpTo < e.queue.tail:
+	case c.WithoutEntry && unsold > 0 && othersWait && !hasTurnInRoom:
 		return holdfast.SessionRequired
 	}
 	return holdfast.OK
@@ -170,6 +175,15 @@ func (m *Machine) putWaitlistEntry(e *event, entry waitlistEntry) {
 			entry.Position = e.queue.tail
 		}
 		e.queue.waitlistArrivals++
+	case m.state.roomOf(e) != e:
+		room := m.state.roomOf(e)
+		entry.Position = room.queue.tail
+		if slot := m.findBuyer(room, b.ID); slot != 0 && m.state.buyers.At(slot).QueueEntryState != notInQueue {
+			entry.Position = m.state.buyers.At(slot).QueuePosition
+		}
+		for _, slot := range e.waitlist { // the last in the list need not be the latest
+			entry.Arrival = max(entry.Arrival, m.state.waitlist.At(slot).Arrival+1)
+		}
 	}
 	slot := m.state.waitlist.Add(entry)
 	m.state.buyers.Edit(entry.Buyer).WaitlistSlot = slot
@@ -234,11 +248,12 @@ func (m *Machine) offerUnits(e *event) {
 	if e.spec.Accessible.Allocation != holdfast.Public { // wheelchair spaces are not on general sale
 		free = e.units.Total()[holdfast.Free]
 	}
+	room := m.state.roomOf(e)
 	withheld := m.searches.withheld(e)
 	steps := withheld
 	for i := 0; i < len(e.waitlist) && free > 0; {
 		entry := *m.state.waitlist.At(e.waitlist[i])
-		if len(m.unmetSelections) == unmetSelectionsMax || steps > seating.StepsMax || e.othersWaitBefore(entry.Position) {
+		if len(m.unmetSelections) == unmetSelectionsMax || steps > seating.StepsMax || room.othersWaitBefore(entry.Position) {
 			break
 		}
 		steps += 1 + len(m.unmetSelections)/8
@@ -346,9 +361,7 @@ func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 	}
 	m.unlinkHold(slot)
 	m.state.buyers.Edit(h.Buyer).Tickets -= count
-	if m.state.buyers.At(h.Buyer).QueueEntryState != notInQueue {
-		m.updateEntryAfterHold(&h, holdfast.HoldReleased)
-	}
+	m.updateEntriesAfterHold(&h, holdfast.HoldReleased)
 	m.state.holds.Edit(slot).Buyer = buyerSlot
 	m.state.buyers.Edit(buyerSlot).Tickets += count
 	m.linkHold(slot)

@@ -116,7 +116,11 @@ func (s *Server) changesByOrganization(ctx context.Context, batch []byte) (_ map
 		if err != nil {
 			return nil, 0, 0, err
 		}
-		if name != "" {
+		if put, ok := decoded.(*command.PutEvent); ok && name != "" {
+			for _, date := range put.ForEachDate() {
+				changes[name] = append(changes[name], date)
+			}
+		} else if name != "" {
 			changes[name] = append(changes[name], decoded)
 		}
 	}

@@ -60,6 +60,7 @@ var notSet = []exempt{
 	field(func(v *command.SeatSelection) any { return &v.Adjacent }, byName),
 	field(func(v *command.SeatSelection) any { return &v.Wish },
 		"see TestAWishIsHeldOrAnsweredWithChoices of the client"),
+	field(func(v *command.PutEvent) any { return &v.Dates }, "see TestAnEditReachesAllDatesOrNone of eventplan"),
 	field(func(v *eventspec.Growth) any { return &v.Section }, "the description has one section"),
 	field(func(v *holdfast.Error) any { return &v.Subcode }, "nodes send none"),
 	field(func(v *api.Batch) any { return &v.Traces }, "see TestMonitoredSale of the command line"),
@@ -89,6 +90,8 @@ var notTraced = []exempt{
 	field(func(v *holdfast.Ticket) any { return &v.Inside }, notInBill),
 	field(func(v *holdfast.Ticket) any { return &v.Holder }, notInBill),
 	field(func(v *holdfast.Ticket) any { return &v.PassedOnVersion }, notInBill),
+	field(func(v *holdfast.Ticket) any { return &v.Days }, notInBill),
+	field(func(v *holdfast.Ticket) any { return &v.DaysEntered }, notInBill),
 }
 
 const notInBill = "a result has only the tickets of a bill; reads carry this field"

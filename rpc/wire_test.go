@@ -217,6 +217,8 @@ func possible(r *command.Result) {
 		b.Inside = false
 		b.Holder = holdfast.TransferID{}
 		b.PassedOnVersion = 0
+		b.Days = 0
+		b.DaysEntered = 0
 	}
 	if r.Scan != nil {
 		r.Scan.At = r.Scan.At.UTC()

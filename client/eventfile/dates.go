@@ -6,6 +6,7 @@ package eventfile
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -28,6 +29,8 @@ type Date struct {
 	Name string `yaml:"name,omitempty" example:"hamlet-premiere"`
 	// Another place than the show's, with the same seats and time zone.
 	Venue DateVenue `yaml:"venue,omitempty"`
+	// Other prices than the show's, by the names of its tiers. Price types that cost the same as the first follow them.
+	Prices map[string]Price `yaml:"prices,omitempty" example:"{Stalls: '59.00'}"`
 	// List of further seats that are not on public sale on this date.
 	Allocations []DateAllocation `yaml:"allocations,omitempty"`
 }
@@ -53,6 +56,7 @@ type DateSpec struct {
 	Name                string // empty if the file gives none
 	Doors, Starts, Ends eventspec.LocalTime
 	Venue               eventspec.Venue        // zero: the show's
+	PricesMinor         map[string]int64       // by the names of tiers
 	Allocations         []eventspec.Allocation // further seats, by the names of the show's allocations
 }
 
@@ -63,7 +67,7 @@ func (f *File) Events() []eventspec.Spec {
 	}
 	var all []eventspec.Spec
 	for _, d := range f.Dates {
-		s := withSeats(f.Spec, d.Allocations)
+		s := withPrices(withSeats(f.Spec, d.Allocations), d.PricesMinor)
 		s.Name = cmp.Or(d.Name, f.freeName(d.Starts, nil))
 		s.Details.Show = f.Spec.ShowName()
 		s.Details.Doors = d.Doors
@@ -106,6 +110,62 @@ func asName(show string) string {
 	return show
 }
 
+// withPrices returns a spec in which some tiers have other prices.
+func withPrices(s eventspec.Spec, pricesMinor map[string]int64) eventspec.Spec {
+	if len(pricesMinor) == 0 {
+		return s
+	}
+	s.Tiers = slices.Clone(s.Tiers)
+	s.Prices.Types = slices.Clone(s.Prices.Types)
+	for k := range s.Prices.Types {
+		s.Prices.Types[k].TierMinor = slices.Clone(s.Prices.Types[k].TierMinor)
+	}
+	for i, tier := range s.Tiers {
+		price, differs := pricesMinor[tier.Name]
+		if !differs {
+			continue
+		}
+		s.Tiers[i].PriceMinor = price
+		for _, t := range s.Prices.Types {
+			if i < len(t.TierMinor) && t.TierMinor[i] == tier.PriceMinor {
+				t.TierMinor[i] = price
+			}
+		}
+	}
+	return s
+}
+
+// splitPrices returns the prices that most dates have for each tier, and those of each date that differ from them.
+func splitPrices(specs []eventspec.Spec) (usual map[string]int64, own []map[string]int64) {
+	type tierPrice struct {
+		tier  string
+		minor int64
+	}
+	dates := map[tierPrice]int{}
+	usual = map[string]int64{}
+	for _, s := range specs {
+		for _, t := range s.Tiers {
+			dates[tierPrice{t.Name, t.PriceMinor}]++
+			if dates[tierPrice{t.Name, t.PriceMinor}] >= dates[tierPrice{t.Name, usual[t.Name]}] {
+				usual[t.Name] = t.PriceMinor
+			}
+		}
+	}
+	own = make([]map[string]int64, len(specs))
+	for i, s := range specs {
+		for _, t := range s.Tiers {
+			if t.PriceMinor == usual[t.Name] {
+				continue
+			}
+			if own[i] == nil {
+				own[i] = map[string]int64{}
+			}
+			own[i][t.Name] = t.PriceMinor
+		}
+	}
+	return usual, own
+}
+
 // withSeats returns a spec whose allocations have further seats.
 func withSeats(s eventspec.Spec, further []eventspec.Allocation) eventspec.Spec {
 	if len(further) == 0 {
@@ -141,6 +201,13 @@ func (f *reader) readDates(in *Event) {
 		field := fmt.Sprintf("dates[%d]", i)
 		out := DateSpec{Name: d.Name, Venue: eventspec.Venue(d.Venue), Doors: f.time(d.Doors, field+".doors"),
 			Starts: f.time(d.Starts, field+".starts"), Ends: f.time(d.Ends, field+".ends")}
+		for _, tier := range slices.Sorted(maps.Keys(d.Prices)) {
+			if out.PricesMinor == nil {
+				out.PricesMinor = map[string]int64{}
+			}
+			f.tierNamed(tier, field+".prices."+tier)
+			out.PricesMinor[tier] = f.price(d.Prices[tier], field+".prices."+tier)
+		}
 		spans := 0
 		for j, a := range d.Allocations {
 			field := fmt.Sprintf("%s.allocations[%d]", field, j)
@@ -197,6 +264,12 @@ func (f *File) Describe() Event {
 		out.Ends = ""
 		date := Date{Name: d.Name, Venue: DateVenue(d.Venue), Doors: formatTime(d.Doors), Starts: formatTime(d.Starts),
 			Ends: formatTime(d.Ends)}
+		for tier, minor := range d.PricesMinor {
+			if date.Prices == nil {
+				date.Prices = map[string]Price{}
+			}
+			date.Prices[tier] = formatMinor(minor, shared.Currency)
+		}
 		for _, a := range d.Allocations {
 			date.Allocations = append(date.Allocations, DateAllocation{
 				Name:  a.Name,
@@ -218,12 +291,14 @@ func ShowOf(dates []eventspec.Spec) (f File, ok bool) {
 		venues[dates[i].Details.Venue]++
 	}
 	shared, further := splitAllocations(written)
+	usualPrices, ownPrices := splitPrices(written)
+	shared = withPrices(shared, usualPrices)
 	for i, s := range written {
 		if d := &s.Details; venues[d.Venue] > venues[shared.Details.Venue] {
 			shared.Details.Venue = d.Venue
 		}
 		f.Dates = append(f.Dates, DateSpec{Name: s.Name, Doors: s.Details.Doors, Starts: s.Details.Starts,
-			Ends: s.Details.Ends, Venue: s.Details.Venue, Allocations: further[i]})
+			Ends: s.Details.Ends, Venue: s.Details.Venue, PricesMinor: ownPrices[i], Allocations: further[i]})
 	}
 	for i := range f.Dates {
 		if f.Dates[i].Venue == shared.Details.Venue {

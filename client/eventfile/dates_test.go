@@ -55,6 +55,7 @@ func TestMistakesOfDatesAreAtTheirFields(t *testing.T) {
 		{"title: Hamlet", "starts: 2027-03-12 19:30", "starts"},
 		{"2027-03-14 15:00", "2027-03-13 19:30", "dates[2].starts"},
 		{"2027-03-13 19:00", "2027-03-13 20:00", "dates[1].starts"},
+		{"venue: {name: Park}", "prices: {B: 5}", "dates[2].prices.B"},
 		{"name: premiere", "name: Premiere", "dates[0].name"},
 		{"venue: {name: Park}", "name: premiere", "dates[2].name"},
 		{"premiere, allocations: [{name: Press", "premiere, allocations: [{name: Guests", "dates[0].allocations[0].name"},
@@ -63,5 +64,17 @@ func TestMistakesOfDatesAreAtTheirFields(t *testing.T) {
 		if all := Errors(err); len(all) != 1 || all[0].Field != c.field {
 			t.Errorf("%s: %v, want a mistake at %s", c.mistake, err, c.field)
 		}
+	}
+}
+
+func TestADateHasItsOwnPrices(t *testing.T) {
+	f, err := Parse("show", []byte(strings.Replace(showFile, "name: premiere", "name: premiere, prices: {A: 25}", 1)))
+	must(t, err)
+	dates := f.Events()
+	if premiere, next := dates[0].Tiers[0].PriceMinor, dates[1].Tiers[0].PriceMinor; premiere != 25_00 || next != 10_00 {
+		t.Errorf("the premiere costs %d, and the next date %d", premiere, next)
+	}
+	if back, ok := ShowOf(dates); !ok || back.Spec.Tiers[0].PriceMinor != 10_00 || !eventspec.Equal(back.Events(), dates) {
+		t.Errorf("the export describes other events: %+v", back)
 	}
 }

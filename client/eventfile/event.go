@@ -39,8 +39,11 @@ type Event struct {
 	// When it ends.
 	Ends Time `yaml:"ends,omitempty" example:"2027-03-12 22:15"`
 	// List of the dates of a show, instead of `doors`, `starts` and `ends`. Each is an event with seats and a sale of its
-	// own, and the rest of this file describes them all. They share codes and limits per person.
+	// own, and the rest of this file describes them all. They share codes, limits per person and one waiting room.
 	Dates []Date `yaml:"dates,omitempty"`
+	// List of the days of a festival, in order. A ticket enters once on each of its days. Without `starts` and `ends`, the
+	// event lasts from its first day to its last.
+	Days []Day `yaml:"days,omitempty" max:"DaysMax"`
 	// Who performs.
 	Performers []string `yaml:"performers,omitempty" example:"[Ensemble]"`
 	// Whom buyers can ask: the organizer's name and mail address.
@@ -87,6 +90,8 @@ type Event struct {
 	// List of things without a seat that buyers can add to their tickets, such as parking. They are reserved, paid and
 	// refunded with the seats. Tax, percentage fees and discounts apply to them; fees and limits per seat do not.
 	Extras []Extra `yaml:"extras,omitempty"`
+	// List of the doors that scanners can be set to. Without it, door staff type any name.
+	Entrances []Entrance `yaml:"entrances,omitempty" max:"EntrancesMax"`
 	// List of fields that buyers fill in at the checkout. The answers are encrypted and erased with the buyer's name.
 	Questions []Question `yaml:"questions,omitempty"`
 	// How buyers pay. Without this block the event cannot be paid for on holdfast's pages. A free event needs none.
@@ -121,6 +126,8 @@ type Tier struct {
 	Name string `yaml:"name,omitempty" jsonschema:"required" example:"Stalls"`
 	// One line about it, which buyers read if the event has no numbered seats.
 	Description string `yaml:"description,omitempty" example:"Entry on all three days"`
+	// The days that its tickets are for. Each takes one place on each of them.
+	Days []string `yaml:"days,omitempty" default:"all days" example:"[Saturday, Sunday]"`
 	// Price of a seat with all decimals of the currency, or none.
 	Price Price `yaml:"price,omitempty" or:"price_minor" example:"49.00"`
 	// The price in the smallest unit of the currency, instead of `price`.
@@ -154,6 +161,7 @@ func (f *reader) readEvent(in *Event) {
 	f.readQueue(in.Queue)
 	f.readPhases(in.Phases)
 	f.readExtras(in.Extras)
+	f.readDays(in)
 	f.readCheckout(in.Checkout)
 	f.readDates(in)
 	f.skipDefaults = f.readSkipDefaults(in.SkipDefaults)
@@ -170,6 +178,7 @@ func Describe(spec *eventspec.Spec) Event {
 		Shapes:      formatShapes(s.Shapes),
 		Allocations: formatAllocations(s),
 		Extras:      formatExtras(s),
+		Entrances:   formatEntrances(s),
 	}
 	formatLinked(&out, s, s.Currency)
 	formatDetails(&out, s)
@@ -180,7 +189,9 @@ func Describe(spec *eventspec.Spec) Event {
 	out.Rules.CoolDown = durationOrNone(s.HoldRules.CoolDownMs, s.HoldRules.SkipCoolDown)
 	for i := range s.Tiers {
 		if !s.Tiers[i].Extra {
-			out.Tiers = append(out.Tiers, formatTier(s, i))
+			tier := formatTier(s, i)
+			tier.Days = dayNames(s, s.Tiers[i].Days)
+			out.Tiers = append(out.Tiers, tier)
 		}
 	}
 	return out

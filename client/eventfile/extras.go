@@ -19,6 +19,8 @@ type Extra struct {
 	Stock uint32 `yaml:"stock,omitempty" jsonschema:"required" max:"UnitsPerEventMax" example:"150"`
 	// How many an order may have.
 	PerOrder uint8 `yaml:"per_order,omitempty" max:"ExtrasPerOrderMax" default:"extrasPerOrderDefault" example:"1"`
+	// Its voucher is good once on each of these days. Without them it is good once in all.
+	Days []string `yaml:"days,omitempty" example:"[Friday, Saturday]"`
 }
 
 const extrasPerOrderDefault = 4
@@ -54,7 +56,7 @@ func formatExtras(s *eventspec.Spec) (out []Extra) {
 	for _, i := range s.Extras() {
 		t := s.Tiers[s.Sections[i].Tier.Index()]
 		out = append(out, Extra{Name: t.Name, Price: formatMinor(t.PriceMinor, s.Currency),
-			Stock: s.Sections[i].Capacity, PerOrder: t.PerOrderMax})
+			Stock: s.Sections[i].Capacity, PerOrder: t.PerOrderMax, Days: dayNames(s, t.Days)})
 	}
 	return out
 }

@@ -41,6 +41,7 @@ func linksOf(file, spec any) []link {
 			{&f.Doors, &s.Details.Doors},
 			{&f.Starts, &s.Details.Starts},
 			{&f.Ends, &s.Details.Ends},
+			{&f.Days, &s.Days},
 			{&f.Performers, &s.Details.Performers},
 			{&f.Contact, &s.Details.Contact},
 			{&f.Embed, &s.Embed},
@@ -57,6 +58,9 @@ func linksOf(file, spec any) []link {
 			{&f.Questions, &s.Questions},
 			{&f.Checkout, &s.PaymentRules},
 		}
+	case *Day:
+		s := spec.(*eventspec.Day)
+		return []link{{&f.Name, &s.Name}, {&f.Starts, &s.Starts}, {&f.Ends, &s.Ends}, {&f.Capacity, &s.Capacity}}
 	case *Venue:
 		s := spec.(*eventspec.Venue)
 		return []link{{&f.Name, &s.Name}, {&f.Address, &s.Address}}

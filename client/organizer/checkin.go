@@ -58,7 +58,7 @@ type ScanRequest struct {
 	Ticket      string `json:"ticket,omitempty"` // a name such as K7M3QXA-2, for a guest without a code
 	Door        string `json:"door" default:"Command line" help:"the name of the door, at most 32 characters"`
 	Out         bool   `json:"out,omitempty" help:"the guest leaves, and may enter again"`
-	Vouchers    bool   `json:"vouchers,omitempty" help:"the door takes vouchers for extras instead of tickets"`
+	Vouchers    bool   `json:"vouchers,omitempty" help:"the door takes vouchers for extras instead of tickets, unless the event says what it takes"`
 	// OfflineAt says that the door has already let the guest pass, at this time.
 	OfflineAt time.Time `json:"offline_at,omitzero" help:"the guest was already let through at this time, in RFC 3339"`
 }
@@ -73,7 +73,7 @@ type ScanRef struct {
 type Scan struct {
 	ID string `json:"id,omitempty"`
 	// Verdict is welcome, goodbye, already_in, not_in, unknown, wrong_event, event_over, voucher, not_voucher, passed_on,
-	// replaced, refunded, on_resale, unpaid, disputed, cancelled or invalid.
+	// replaced, refunded, on_resale, unpaid, disputed, cancelled, wrong_day, wrong_door or invalid.
 	Verdict   string    `json:"verdict"`
 	Passes    bool      `json:"passes"`  // the guest may go through the door
 	Message   string    `json:"message"` // the verdict in a few words of English
@@ -119,6 +119,15 @@ type Attendance struct {
 	Inside    int         `json:"inside"`    // tickets that are inside now
 	Conflicts int         `json:"conflicts"` // entries too many
 	Doors     []DoorCount `json:"doors"`
+	Days      []DayCount  `json:"days,omitempty"` // absent for an event of one day
+}
+
+// DayCount counts the guests of one day of an event.
+type DayCount struct {
+	Name    string `json:"name"`
+	Today   bool   `json:"today,omitempty"` // scans count for this day now
+	Tickets int    `json:"tickets"`         // tickets that are valid for this day or have entered on it
+	Arrived int    `json:"arrived"`         // tickets that have entered on it
 }
 
 // DoorCount counts the scans of one door.
@@ -150,11 +159,20 @@ type Guest struct {
 
 // DoorList is all that a scanner needs without a network. It has no personal data.
 type DoorList struct {
-	Event   uint32       `json:"event"` // the number in the event's codes
-	At      time.Time    `json:"at"`    // it knows all scans and changes before this time
-	Ends    time.Time    `json:"ends,omitzero"`
-	Keys    [][]byte     `json:"keys"`    // Ed25519 public keys, for ticket.NewVerifier
-	Tickets []DoorTicket `json:"tickets"` // also those that are not valid
+	Event uint32    `json:"event"` // the number in the event's codes
+	At    time.Time `json:"at"`    // it knows all scans and changes before this time
+	Ends  time.Time `json:"ends,omitzero"`
+	// DayEnds says when each day of the event ends. A scan counts for the first day that has not ended.
+	DayEnds   []time.Time  `json:"day_ends,omitempty"`
+	Entrances []Entrance   `json:"entrances,omitempty"`
+	Keys      [][]byte     `json:"keys"`    // Ed25519 public keys, for ticket.NewVerifier
+	Tickets   []DoorTicket `json:"tickets"` // also those that are not valid
+}
+
+// Entrance is a door that the event names.
+type Entrance struct {
+	Name  string `json:"name"`
+	Tiers []int  `json:"tiers,omitempty"` // the only tickets and vouchers that it takes; absent: any ticket
 }
 
 // DoorTicket is a ticket as a door knows it.
@@ -166,6 +184,8 @@ type DoorTicket struct {
 	Refusal         string `json:"refusal,omitempty"`           // the verdict, if the ticket is not valid
 	InvoiceOpen     bool   `json:"invoice_open,omitempty"`      // it enters, but is not paid for yet
 	Voucher         bool   `json:"voucher,omitempty"`
+	Tier            int    `json:"tier,omitempty"` // see Entrance
+	Days            []int  `json:"days,omitempty"` // it enters once on each of these days, from 0; absent: once in all
 	Seat            string `json:"seat"`
 	PriceType       string `json:"price_type,omitempty"`
 	Door            string `json:"door,omitempty"`  // where it entered; empty unless it is inside

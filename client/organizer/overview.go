@@ -61,7 +61,8 @@ type Overview struct {
 	view.Figures
 
 	Breakdowns []Breakdown   `json:"breakdowns"`
-	Sections   []Counts      `json:"sections"` // in the order of the event file
+	Sections   []Counts      `json:"sections"`       // in the order of the event file
+	Days       []DayPlaces   `json:"days,omitempty"` // if the event lists any
 	Queue      *QueueFigures `json:"queue,omitempty"`
 	Funnel     []Count       `json:"funnel"`           // how many people reached each step of the purchase
 	Reasons    []Count       `json:"drop_out_reasons"` // why people did not buy, most frequent reason first
@@ -113,4 +114,14 @@ type QueueFigures struct {
 	WaitMeanMs     int64 `json:"wait_mean_ms"` // among visitors who have had their turn
 	WaitLongestMs  int64 `json:"wait_longest_ms"`
 	WaitExpectedMs int64 `json:"wait_expected_ms"` // for a visitor who joins now, at the pace of the last minute
+}
+
+// DayPlaces counts the tickets for one day of a festival, passes included.
+type DayPlaces struct {
+	Name     string `json:"name"`
+	Capacity int    `json:"capacity,omitempty"` // absent if the day has no limit of its own
+	Sold     int    `json:"sold"`
+	Held     int    `json:"held"`
+	Returned int    `json:"returned,omitempty"` // kept for returned tickets until they are sold again
+	Free     int    `json:"free"`
 }

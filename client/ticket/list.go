@@ -1,7 +1,9 @@
 package ticket
 
 import (
+	"strings"
 	"sync"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -10,7 +12,9 @@ import (
 // List decides scans without a network, from the event's tickets as they were when it was loaded. It is safe for
 // concurrent use.
 type List struct {
-	event holdfast.EventID
+	event     holdfast.EventID
+	dayEnds   holdfast.DayEnds
+	entrances []organizer.Entrance
 
 	mu      sync.Mutex
 	tickets map[holdfast.TicketRef]*holdfast.DoorTicket // by Order and Number
@@ -20,6 +24,10 @@ type List struct {
 // admits their tickets again. The error says which ticket has no valid name.
 func NewList(from organizer.DoorList) (*List, error) {
 	l := &List{event: holdfast.EventID(from.Event), tickets: map[holdfast.TicketRef]*holdfast.DoorTicket{}}
+	l.entrances = from.Entrances
+	for _, end := range from.DayEnds {
+		l.dayEnds = append(l.dayEnds, end.UnixMilli())
+	}
 	for _, listed := range from.Tickets {
 		ref, err := holdfast.ParseTicketName(listed.Ticket)
 		if err != nil {
@@ -27,8 +35,13 @@ func NewList(from organizer.DoorList) (*List, error) {
 		}
 		ref.Check = listed.Check
 		ref.Version = listed.Version
-		l.tickets[nameOf(ref)] = &holdfast.DoorTicket{Ref: ref, Extra: listed.Voucher, Status: statusOf(listed.Refusal),
-			PassedOnVersion: listed.PassedOnVersion, Inside: listed.Door != ""}
+		t := &holdfast.DoorTicket{Ref: ref, Extra: listed.Voucher, Tier: holdfast.TierIndex(listed.Tier),
+			Status: statusOf(listed.Refusal), PassedOnVersion: listed.PassedOnVersion, Inside: listed.Door != "",
+			ScannedAt: time.Unix(listed.Since, 0)}
+		for _, day := range listed.Days {
+			t.Days = t.Days.With(max(day, 0))
+		}
+		l.tickets[nameOf(ref)] = t
 	}
 	return l, nil
 }
@@ -40,7 +53,7 @@ func statusOf(refusal string) holdfast.TicketStatus {
 	}
 	for status := holdfast.TicketUnpaid; status <= holdfast.TicketMoved; status++ {
 		t := holdfast.DoorTicket{Status: status}
-		if t.Verdict(t.Ref, false, false).String() == refusal {
+		if t.Verdict(t.Ref, holdfast.ScanSetting{}).String() == refusal {
 			return status
 		}
 	}
@@ -51,11 +64,36 @@ func nameOf(r holdfast.TicketRef) holdfast.TicketRef {
 	return holdfast.TicketRef{Order: r.Order, Number: r.Number}
 }
 
-// Scan decides a scan of a verified ticket, and remembers it. out and vouchers are as in organizer.ScanRequest. A code
-// that is newer than the list counts as valid. The list does not know when the event is over.
+// Door says where and when a ticket is shown. Name, Out and Vouchers are as in organizer.ScanRequest.
+type Door struct {
+	Name     string
+	Out      bool
+	Vouchers bool
+	At       time.Time // zero: now
+}
+
+func (l *List) settingOf(door Door) holdfast.ScanSetting {
+	at := holdfast.ScanSetting{Out: door.Out, Vouchers: door.Vouchers, Day: l.dayEnds.DayAt(door.At.UnixMilli())}
+	for _, entrance := range l.entrances {
+		for _, tier := range entrance.Tiers {
+			if strings.EqualFold(entrance.Name, strings.TrimSpace(door.Name)) {
+				at.Admits = at.Admits.With(holdfast.TierIndex(tier))
+			}
+		}
+	}
+	return at
+}
+
+// Scan decides a scan of a verified ticket, and remembers it. A code that is newer than the list does not say what it is
+// for. It counts as valid on every day, but is unknown at a door for certain tickets. The list does not know when the
+// event is over.
 //
 // If the verdict passes, send the scan later with organizer.ScanTicket and an OfflineAt.
-func (l *List) Scan(code Ticket, out, vouchers bool) holdfast.Verdict {
+func (l *List) Scan(code Ticket, door Door) holdfast.Verdict {
+	if door.At.IsZero() {
+		door.At = time.Now()
+	}
+	at := l.settingOf(door)
 	if code.Event != 0 && code.Event != l.event {
 		return holdfast.ScanWrongEvent
 	}
@@ -63,20 +101,27 @@ func (l *List) Scan(code Ticket, out, vouchers bool) holdfast.Verdict {
 	defer l.mu.Unlock()
 	t := l.tickets[nameOf(code.TicketRef)]
 	switch {
-	case t == nil && code.ByHand():
+	case t == nil && (code.ByHand() || at.Admits != 0):
 		return holdfast.ScanUnknown
 	case t == nil:
-		t = &holdfast.DoorTicket{Ref: code.TicketRef, Extra: code.Extra, Status: holdfast.TicketValid}
+		t = &holdfast.DoorTicket{Ref: code.TicketRef, Extra: code.Extra, Tier: holdfast.AnyTier, Status: holdfast.TicketValid}
+		if !code.Extra {
+			t.Days = holdfast.FirstDays(min(len(l.dayEnds), holdfast.DaysMax))
+		}
 		l.tickets[nameOf(code.TicketRef)] = t
 	case code.Check == t.Ref.Check:
 		t.Ref.Version = max(t.Ref.Version, code.Version)
 	}
-	v := t.Verdict(code.TicketRef, out, vouchers)
+	if t.Days != 0 && l.dayEnds.DayAt(t.ScannedAt.UnixMilli()) != at.Day {
+		t.Inside = false
+	}
+	v := t.Verdict(code.TicketRef, at)
 	if v == holdfast.ScanNotIn { // the guest may have entered at another door
 		v = holdfast.ScanGoodbye
 	}
 	if v.Passes() {
-		t.Inside = !out
+		t.Inside = !door.Out
+		t.ScannedAt = door.At
 	}
 	return v
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
@@ -159,7 +160,7 @@ func TestListRefusesWhatASignatureCannotShow(t *testing.T) {
 		{code(6, 0), false, holdfast.ScanUnknown},
 		{code(7, 0), false, holdfast.ScanWrongEvent},
 	} {
-		if got := list.Scan(step.code, step.out, false); got != step.want {
+		if got := list.Scan(step.code, ticket.Door{Out: step.out}); got != step.want {
 			t.Errorf("step %d: %s, want %s", i, got, step.want)
 		}
 	}
@@ -177,4 +178,45 @@ func FuzzVerify(f *testing.F) {
 			t.Errorf("%q is another valid code of %v", code, got)
 		}
 	})
+}
+
+func TestListKnowsDaysAndEntrances(t *testing.T) {
+	friday := time.Date(2041, 7, 5, 20, 0, 0, 0, time.UTC)
+	pass := holdfast.TicketRef{Event: 7, Order: 1, Number: 1}
+	saturday := holdfast.TicketRef{Event: 7, Order: 1, Number: 2}
+	camping := holdfast.TicketRef{Event: 7, Order: 1, Number: 3}
+	list, err := ticket.NewList(organizer.DoorList{
+		Event:     7,
+		DayEnds:   []time.Time{friday.Add(8 * time.Hour), friday.Add(32 * time.Hour)},
+		Entrances: []organizer.Entrance{{Name: "Gate"}, {Name: "Camp site", Tiers: []int{2}}},
+		Tickets: []organizer.DoorTicket{
+			{Ticket: pass.String(), Days: []int{0, 1}},
+			{Ticket: saturday.String(), Tier: 1, Days: []int{1}},
+			{Ticket: camping.String(), Tier: 2, Voucher: true},
+		}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, c := range []struct {
+		ref   holdfast.TicketRef
+		door  string
+		hours time.Duration
+		want  holdfast.Verdict
+	}{
+		{pass, "Gate", 0, holdfast.ScanWelcome},
+		{saturday, "Gate", 0, holdfast.ScanWrongDay},
+		{pass, "camp site", 1, holdfast.ScanWrongDoor},
+		{camping, "Camp site", 1, holdfast.ScanWelcome},
+		{pass, "Gate", 7, holdfast.ScanAlreadyIn}, // after midnight
+		{pass, "Gate", 16, holdfast.ScanWelcome},
+		{pass, "Gate", 17, holdfast.ScanAlreadyIn},
+		{saturday, "Gate", 17, holdfast.ScanWelcome},
+		{camping, "Camp site", 17, holdfast.ScanAlreadyIn}, // it has no days
+	} {
+		code := ticket.Ticket{TicketRef: c.ref}
+		code.Extra = c.ref == camping
+		if got := list.Scan(code, ticket.Door{Name: c.door, At: friday.Add(c.hours * time.Hour)}); got != c.want {
+			t.Errorf("scan %d: %s, want %s", i, got, c.want)
+		}
+	}
 }

@@ -100,6 +100,10 @@ func (s *Spec) TimeFields() []TimeField {
 		add(fmt.Sprintf("phases[%d].opens", i), &s.Phases[i].Opens)
 		add(fmt.Sprintf("phases[%d].closes", i), &s.Phases[i].Closes)
 	}
+	for i := range s.Days {
+		add(fmt.Sprintf("days[%d].starts", i), &s.Days[i].Starts)
+		add(fmt.Sprintf("days[%d].ends", i), &s.Days[i].Ends)
+	}
 	for i := range s.Allocations {
 		add(fmt.Sprintf("allocations[%d].release", i), &s.Allocations[i].Release)
 	}

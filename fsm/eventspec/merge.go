@@ -210,7 +210,11 @@ func (p Placement) follows(other Placement) bool {
 // mergeTiers reorders the price tiers of s so that each keeps its index from the old spec. A new tier at the index of a
 // dropped one is treated as the same tier under a new name.
 func (s *Spec) mergeTiers(old *Spec) {
-	tiers := edited(old.Tiers, func(t *Tier) { t.Removed = !t.Extra })
+	tiers := edited(old.Tiers, func(t *Tier) {
+		t.Removed = !t.Extra
+		t.Days = 0
+		t.Entrances = 0
+	})
 	indexes := make([]int, len(s.Tiers))
 	for i, t := range s.Tiers {
 		at := matchingIndex(s.Tiers, old.Tiers, i, func(a, b Tier) bool { return !a.Extra && !b.Extra && !b.Removed })

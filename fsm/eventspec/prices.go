@@ -3,6 +3,7 @@ package eventspec
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -168,4 +169,16 @@ func (s *Spec) validatePrices() error {
 		}
 		return nil
 	})
+}
+
+// IsFree reports whether no ticket has a price, in any price type or step. Extras may have one.
+func (s *Spec) IsFree() bool {
+	for i, tier := range s.Tiers {
+		for t := range holdfast.PriceTypeIndex(s.PriceTypes()) {
+			if !tier.Extra && !tier.Removed && s.NormalPrice(holdfast.TierIndex(i), t) > 0 {
+				return false
+			}
+		}
+	}
+	return !slices.ContainsFunc(s.Prices.Steps, func(step PriceStep) bool { return slices.Max(step.TypeMinor) > 0 })
 }

@@ -55,6 +55,9 @@ type Spec struct {
 	// Whether tickets can be passed on, and whether they can be returned for resale.
 	Transfers Handover `cbor:"30,keyasint,omitzero"`
 	Resale    Handover `cbor:"31,keyasint,omitzero"`
+	// Days are those of a festival, in order. Entrances are the names of its doors. Tiers refer to both by position.
+	Days      []Day    `cbor:"46,keyasint,omitempty"`
+	Entrances []string `cbor:"47,keyasint,omitempty"`
 }
 
 // HoldRules are an event's time limits and seat limits for holds. A field that is 0 takes its default, if it has one.
@@ -101,6 +104,10 @@ type Tier struct {
 	Removed bool `cbor:"5,keyasint,omitzero"`
 	// Description is one line that buyers read in the ticket list, of at most DetailMax characters.
 	Description string `cbor:"6,keyasint,omitzero"`
+	// Days has the days that it is for. Without any, a ticket is for all days, and an extra is used once.
+	Days holdfast.DaySet `cbor:"7,keyasint,omitzero"`
+	// Entrances has bit i set if Spec.Entrances[i] takes it. An entrance that no tier names takes all tickets.
+	Entrances uint32 `cbor:"8,keyasint,omitzero"`
 }
 
 // Section is a part of the venue: rows of numbered seats, or general admission.
@@ -168,6 +175,9 @@ const (
 
 // Compile-time check: the total price of a hold cannot overflow an int64.
 const _ = uint64(math.MaxInt64)/holdfast.UnitsPerHoldMax/PriceMinorMax - 1
+
+// Compile-time check: every tier has a bit in a holdfast.TierSet.
+const _ = uint(64 - TiersMax)
 
 // Units returns the total number of seats and general-admission places.
 func (s *Spec) Units() int {
@@ -271,7 +281,7 @@ func (s *Spec) validateFields() error {
 	if err != nil {
 		return err
 	}
-	return cmp.Or(s.validateExtras(), s.validateQuestions(), s.validateChargeStep())
+	return cmp.Or(s.validateExtras(), s.validateDays(), s.validateEntrances(), s.validateQuestions(), s.validateChargeStep())
 }
 
 func (r *HoldRules) validate() error {

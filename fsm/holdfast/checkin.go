@@ -123,7 +123,9 @@ type Attendance struct {
 	Tickets   int         // tickets that are valid, or have entered
 	Arrived   int         // tickets that have entered at least once
 	Inside    int         // tickets that are inside now
+	Today     int         `cbor:",omitzero"` // index in Days, or their number if all have ended
 	Conflicts int         // entries too many
+	Days      []DayCount  `cbor:",omitempty"` // empty for an event of one day
 	Doors     []DoorCount // by name; doors beyond DoorsMax are counted together under the name ""
 
 	LogPosition LogPosition `cbor:"-"`

@@ -29,12 +29,14 @@ const (
 	ScanCancelled  Verdict = 15 // the event is cancelled
 	ScanOnResale   Verdict = 16 // the buyer has returned the ticket
 	// ScanInvalid: the text is no ticket code, or its signature is wrong. The scanner decides this, not the shard.
-	ScanInvalid Verdict = 17
+	ScanInvalid   Verdict = 17
+	ScanWrongDay  Verdict = 18 // the ticket is for other days of the event
+	ScanWrongDoor Verdict = 19 // the door is for other tickets or extras
 )
 
 var verdictNames = []string{"", "welcome", "goodbye", "already_in", "not_in", "unknown", "wrong_event", "event_over",
 	"voucher", "not_voucher", "passed_on", "replaced", "refunded", "unpaid", "disputed", "cancelled", "on_resale",
-	"invalid"}
+	"invalid", "wrong_day", "wrong_door"}
 
 func (v Verdict) String() string { return enumName(verdictNames, "verdict_", uint8(v)) }
 
@@ -60,6 +62,8 @@ type DoorTicket struct {
 	Seat   SeatIndex
 	Type   PriceTypeIndex `cbor:",omitzero"`
 	Extra  bool           `cbor:",omitzero"`
+	Tier   TierIndex      `cbor:",omitzero"` // of its current seat
+	Days   DaySet         `cbor:",omitzero"` // as in Ticket
 	Status TicketStatus
 	// PassedOnVersion is the version that the ticket got when it was last passed on, or 0.
 	PassedOnVersion uint32 `cbor:",omitzero"`
@@ -70,38 +74,51 @@ type DoorTicket struct {
 	ScannedAt time.Time `cbor:",omitzero"`
 }
 
-// AtDoor returns what a door may know of one of the order's tickets.
-func (o *Order) AtDoor(t Ticket) DoorTicket { return t.AtDoor(o.TicketRef(t), o.InvoiceOpen) }
-
-// AtDoor is Order.AtDoor for a caller that has no Order.
-func (t Ticket) AtDoor(ref TicketRef, invoiceOpen bool) DoorTicket {
-	return DoorTicket{Ref: ref, Seat: t.Seat, Type: t.Type, Extra: t.Extra, Status: t.Status, InvoiceOpen: invoiceOpen,
-		PassedOnVersion: t.PassedOnVersion, Inside: t.Inside, Door: t.Door, ScannedAt: t.ScannedAt}
+// AtDoor returns what a door may know of one of the order's tickets. tier is that of its current seat.
+func (o *Order) AtDoor(t Ticket, tier TierIndex) DoorTicket {
+	return t.AtDoor(o.TicketRef(t), tier, o.InvoiceOpen)
 }
 
-// Verdict decides a scan of this ticket. code has the ticket's Order and Number. out is true if the guest leaves, and
-// vouchers if the door takes vouchers instead of tickets. The caller checks that the event is the right one and is not
-// over. Shards and offline scanners share this rule.
-func (t *DoorTicket) Verdict(code TicketRef, out, vouchers bool) Verdict {
+// AtDoor is Order.AtDoor for a caller that has no Order.
+func (t Ticket) AtDoor(ref TicketRef, tier TierIndex, invoiceOpen bool) DoorTicket {
+	return DoorTicket{Ref: ref, Seat: t.Seat, Type: t.Type, Extra: t.Extra, Tier: tier, Days: t.Days, Status: t.Status,
+		InvoiceOpen: invoiceOpen, PassedOnVersion: t.PassedOnVersion, Inside: t.Inside, Door: t.Door, ScannedAt: t.ScannedAt}
+}
+
+// ScanSetting says where, when and in which direction a ticket is scanned.
+type ScanSetting struct {
+	Out      bool    // the guest leaves
+	Vouchers bool    // the door takes vouchers instead of tickets
+	Admits   TierSet // unless it is empty, the door takes just these tickets and vouchers, whatever Vouchers says
+	Day      int     // see DayEnds.DayAt
+}
+
+// Verdict decides a scan of this ticket. code has the ticket's Order and Number. The caller checks that the event is the
+// right one and is not over. Shards and offline scanners share this rule.
+func (t *DoorTicket) Verdict(code TicketRef, at ScanSetting) Verdict {
 	switch {
 	case !code.ByHand() && (code.Check != t.Ref.Check || code.Version > t.Ref.Version):
 		return ScanUnknown
-	case t.Extra && !vouchers:
+	case at.Admits == 0 && t.Extra && !at.Vouchers:
 		return ScanVoucher
-	case !t.Extra && vouchers:
+	case at.Admits == 0 && !t.Extra && at.Vouchers:
 		return ScanNotVoucher
+	case at.Admits != 0 && !at.Admits.Has(t.Tier) && (!at.Out || t.Extra): // guests may leave by any door
+		return ScanWrongDoor
+	case !at.Out && t.Days != 0 && !t.Days.Has(at.Day):
+		return ScanWrongDay
 	case !code.ByHand() && code.Version < t.PassedOnVersion:
 		return ScanPassedOn
 	case !code.ByHand() && code.Version < t.Ref.Version:
 		return ScanReplaced
-	case out && t.Inside:
+	case at.Out && t.Inside:
 		return ScanGoodbye
 	case t.Status != TicketValid:
 		if v, ok := statusVerdicts[t.Status]; ok {
 			return v
 		}
 		return ScanUnknown
-	case out:
+	case at.Out:
 		return ScanNotIn
 	case t.Inside:
 		return ScanAlreadyIn

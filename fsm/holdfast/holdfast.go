@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 )
@@ -263,4 +264,11 @@ func enumName(names []string, prefix string, n uint8) string {
 		return names[n]
 	}
 	return prefix + strconv.Itoa(int(n))
+}
+
+// CompareToOpen orders the states of a sale by how far they are from selling: open, paused, not open yet, closed. The
+// waiting room that dates share follows the first of them.
+func (s SaleState) CompareToOpen(other SaleState) int {
+	order := []SaleState{SaleOpen, SalePaused, SaleDraft, SaleClosed}
+	return slices.Index(order, s) - slices.Index(order, other)
 }

@@ -27,7 +27,12 @@ type Ticket struct {
 	Refunded     bool   `cbor:",omitzero"` // also true if Status is TicketEventCancelled and the refund is recorded
 	SeatReturned bool   `cbor:",omitzero"` // Seat went back on sale, and may belong to another order now
 
-	// Inside is true if the ticket has entered and not left. Door and ScannedAt are those of its latest scan in or out.
+	// Days has the days on each of which the ticket enters once, and DaysEntered those on which it has. Both are empty if
+	// it enters once in all.
+	Days        DaySet `cbor:",omitzero"`
+	DaysEntered DaySet `cbor:",omitzero"`
+	// Inside is true if the ticket has entered and not left, and that day has not ended. Door and ScannedAt are those of its
+	// latest scan in or out.
 	Inside    bool      `cbor:",omitzero"`
 	Door      string    `cbor:",omitzero"`
 	ScannedAt time.Time `cbor:",omitzero"`

@@ -25,6 +25,12 @@ type Event struct {
 	// Dates has the ids of all dates of the event's show, its own and drafts included, in rising order. It is empty if
 	// the event is the only date. A watch does not report when it changes.
 	Dates []holdfast.EventID `cbor:",omitempty"`
+	// QueueDates has the published dates that share the event's waiting room, first the one that keeps its queue. It is
+	// empty if the event shares none, or the queue has not opened. A watch does not report when it changes.
+	QueueDates []holdfast.EventID `cbor:",omitempty"`
+	// Stock has the counts by tier from which eventspec.DayLimits computes what is left of each day. It is empty unless a
+	// day has a capacity.
+	Stock []eventspec.TierStock `cbor:",omitempty"`
 	// FirstDate is the event with which the show began, or 0 if that is this one. It never changes, even if that event is
 	// deleted. Frontends derive buyers' ids from it.
 	FirstDate holdfast.EventID `cbor:",omitzero"`

@@ -1,9 +1,11 @@
 package crowd
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"regexp"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -115,9 +117,21 @@ func (b *buyer) open(ctx context.Context, suffix string) error {
 	return err
 }
 
-func (crowd *Crowd) pagePath(suffix string) string { return "/e/" + crowd.cfg.Event.Spec.Name + suffix }
-func (crowd *Crowd) apiPath(suffix string) string {
-	return "/api/v1/events/" + crowd.cfg.Event.Spec.Name + suffix
+func (b *buyer) pagePath(suffix string) string { return "/e/" + b.eventName() + suffix }
+func (b *buyer) apiPath(suffix string) string  { return "/api/v1/events/" + b.eventName() + suffix }
+
+// eventName returns the date that the buyer has chosen, and before that the event of the waiting room.
+func (b *buyer) eventName() string { return cmp.Or(b.date, b.cfg.Event.Spec.Name) }
+
+func (b *buyer) chooseDate(name string) {
+	b.date = name
+	b.SwitchTo(name)
+}
+
+// preferredDates returns the dates of a tour in the buyer's order. Each is the favourite of equally many buyers.
+func (b *buyer) preferredDates() []string {
+	first := b.buyerNumber % max(len(b.cfg.Dates), 1)
+	return slices.Concat(b.cfg.Dates[first:], b.cfg.Dates[:first])
 }
 
 // openSeatMap loads the page with the seat map, and follows its changes until stop is called.

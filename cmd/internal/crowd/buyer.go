@@ -58,6 +58,7 @@ type buyer struct {
 	// plannedClick is the time at which the buyer planned to send the next request; latency is measured from it. It is
 	// zero if that request is sent without a pause.
 	plannedClick time.Time
+	date         string      // the date of a tour that the buyer has chosen
 	answer       *wishAnswer // set once a buyer with a wish has had their turn
 	sent         int64       // requests since the last read of the queue's document, whoever answered them
 }
@@ -140,17 +141,9 @@ func (b *buyer) shop(ctx context.Context) outcome {
 func (b *buyer) reachCheckout(ctx context.Context) (hold buyerHold, result outcome) {
 	if b.answer != nil && b.answer.err == nil {
 		hold = b.answer.hold
-	} else {
-		closeMap, err := b.openSeatMap(ctx)
-		if err != nil {
-			return hold, b.outcomeOfError(err, gaveUp)
-		}
-		b.think(ctx)
-		hold, result = b.findSeats(ctx)
-		closeMap()
-		if result != ongoing {
-			return hold, result
-		}
+		b.chooseDate(hold.Event)
+	} else if hold, result = b.searchDates(ctx); result != ongoing {
+		return hold, result
 	}
 	if err := b.open(ctx, "/checkout"); err != nil {
 		return hold, b.outcomeOfError(err, abandonedHold)
@@ -218,4 +211,35 @@ func (b *buyer) requestWrite(ctx context.Context, send func(context.Context) err
 		b.updateRecord(func(r *Record) { r.acks = append(r.acks, sampleSince(sent)) })
 	}
 	return err
+}
+
+// searchDates looks for seats on the map. For a tour it opens the list of dates first, and goes on to the next date when
+// one is sold out.
+func (b *buyer) searchDates(ctx context.Context) (hold buyerHold, result outcome) {
+	if len(b.cfg.Dates) == 0 {
+		return b.searchMap(ctx)
+	}
+	if err := b.open(ctx, "/dates"); err != nil {
+		return hold, b.outcomeOfError(err, gaveUp)
+	}
+	for _, date := range b.preferredDates() {
+		b.chooseDate(date)
+		if sale, err := b.fetchAvailability(ctx); err == nil && sale.Free+sale.Held+sale.Paying == 0 { // as the list shows
+			continue
+		}
+		if hold, result = b.searchMap(ctx); result != soldOut {
+			return hold, result
+		}
+	}
+	return hold, soldOut
+}
+
+func (b *buyer) searchMap(ctx context.Context) (buyerHold, outcome) {
+	closeMap, err := b.openSeatMap(ctx)
+	if err != nil {
+		return buyerHold{}, b.outcomeOfError(err, gaveUp)
+	}
+	defer closeMap()
+	b.think(ctx)
+	return b.findSeats(ctx)
 }

@@ -28,7 +28,9 @@ type Config struct {
 	Frontends []string // base URLs
 	Provider  string   // base URL of the payment sandbox
 	Event     view.Event
-	Seed      uint64
+	// Dates has the names of all dates that share the waiting room of Event and have its hall; it may be empty.
+	Dates []string
+	Seed  uint64
 	// CDN puts a shared HTTP cache, which obeys Cache-Control headers, between the buyers and the frontends.
 	CDN bool
 	// EagerPolling makes buyers near the front of the queue poll several times a second, so that the last seats sell

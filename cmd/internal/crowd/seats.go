@@ -70,6 +70,11 @@ func (b *buyer) fetchAvailability(ctx context.Context) (sale availability, err e
 	}); err == nil {
 		err = json.Unmarshal(doc, &sale)
 	}
+	for _, extra := range b.cfg.Event.Spec.Extras() {
+		if int(extra) < len(sale.Sections) {
+			sale.Sections[extra].Free = 0
+		}
+	}
 	return sale, err
 }
 
@@ -130,7 +135,7 @@ func (b *buyer) firstChoice(count int) visitor.SeatSelection {
 	switch kind := b.rng.IntN(100); {
 	case kind < pickOnMapShare && len(b.rows) > 0:
 		return b.pickOnMap(count)
-	case kind < pickOnMapShare+generalShare && len(b.general) > 0:
+	case (kind < pickOnMapShare+generalShare || len(b.rows) == 0) && len(b.general) > 0:
 		return visitor.SeatSelection{
 			General: &visitor.General{Section: int(b.general[b.rng.IntN(len(b.general))]), Count: count},
 		}
@@ -162,6 +167,9 @@ func (crowd *Crowd) findGoodSeats() {
 	for i := range event.Spec.Sections {
 		sec := &event.Spec.Sections[i]
 		index := holdfast.SectionIndex(i)
+		if event.Spec.IsExtra(index) {
+			continue
+		}
 		if sec.General() {
 			crowd.general = append(crowd.general, index)
 			continue

@@ -20,6 +20,10 @@ func (b *buyer) wish() *visitor.Wish {
 	event := &b.cfg.Event
 	count := b.ticketCount()
 	w := &visitor.Wish{Count: count, OrAnywhere: true}
+	if dates := b.preferredDates(); len(dates) > 0 {
+		w.Dates = dates[:2]
+		w.OrAnyDate = true
+	}
 	switch first := b.firstChoice(count); {
 	case first.General != nil:
 		w.Sections = []int{first.General.Section}

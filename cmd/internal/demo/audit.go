@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -37,6 +38,8 @@ type evidence struct {
 	lostEntries      int               // buyers who were told that their queue entry does not exist
 	reconciliation   settlement.Report // the provider's records compared with the cluster's
 	payments         []holdfast.Payment
+
+	otherDates []evidence // of a show; they have no queue, and nothing of what buyers were told
 }
 
 // collectEvidence reads the cluster and the provider after the sale.
@@ -64,13 +67,28 @@ func (d *demonstration) collectEvidence(ctx context.Context, observed *crowd.Rec
 		return e, err
 	}
 	e.drawError = draw.Verify(record)
-	payments, err := c.Payments(ctx, d.event.EventRef)
+	for _, date := range d.otherDates {
+		var other evidence
+		if err := other.read(ctx, c, date.EventRef); err != nil {
+			return e, err
+		}
+		if err := d.readMoney(ctx, &other); err != nil {
+			return e, err
+		}
+		e.otherDates = append(e.otherDates, other)
+	}
+	err = d.readMoney(ctx, &e)
+	return e, err
+}
+
+func (d *demonstration) readMoney(ctx context.Context, e *evidence) error {
+	payments, err := d.client.Payments(ctx, e.event.EventRef)
 	if err != nil {
-		return e, err
+		return err
 	}
 	e.payments = payments.Payments
-	e.reconciliation, err = d.shop.Reconcile(ctx, c, d.event.EventRef)
-	return e, err
+	e.reconciliation, err = d.shop.Reconcile(ctx, d.client, e.event.EventRef)
+	return err
 }
 
 // read reads the event's counters, seats and orders.
@@ -130,25 +148,95 @@ func (r *auditReport) check(name string, ok bool, format string, args ...any) {
 
 // auditSale runs all consistency checks on the evidence. It does no I/O, so tests can feed it corrupted evidence.
 func auditSale(e evidence) auditReport {
-	r := auditReport{Capacity: e.event.Spec.Units(), Orders: len(e.orders)}
+	var r auditReport
+	for _, date := range append([]evidence{e}, e.otherDates...) {
+		if len(e.otherDates) > 0 {
+			isOfOtherDate := func(s crowd.Sale) bool { return s.Order.Event() != date.event.ID }
+			date.confirmed = slices.DeleteFunc(slices.Clone(e.confirmed), isOfOtherDate)
+		}
+		r.add(auditSeats(date))
+	}
+	for _, date := range e.otherDates {
+		e.orders = slices.Concat(e.orders, date.orders)
+		e.payments = slices.Concat(e.payments, date.payments)
+		sum := &e.reconciliation
+		sum.CapturedMinor += date.reconciliation.CapturedMinor
+		sum.RefundedMinor += date.reconciliation.RefundedMinor
+		sum.PaymentsInShard += date.reconciliation.PaymentsInShard
+		sum.PaymentsInProgress += date.reconciliation.PaymentsInProgress
+		sum.Differences = slices.Concat(sum.Differences, date.reconciliation.Differences)
+	}
+	r.checkConfirmedSales(e)
+	r.checkQueueOutcomes(e)
+	r.checkQueue(e)
+	r.checkMoney(e)
+	return r
+}
+
+// auditSeats makes the checks that concern the seats of one date.
+func auditSeats(e evidence) auditReport {
+	r := auditReport{Capacity: e.event.Spec.Capacity(), Orders: len(e.orders)}
 	states := [holdfast.SeatStateCount]int{}
-	for _, s := range e.seats {
-		states[s]++
+	for seat, s := range e.seats {
+		if !e.event.Layout.IsExtra(holdfast.SeatIndex(seat)) {
+			states[s]++
+		}
 	}
 	r.Free = states[holdfast.Free]
 	r.Held = states[holdfast.Held]
 	r.Paying = states[holdfast.Paying]
 	r.Sold = states[holdfast.Sold]
 	r.Blocked = states[holdfast.Blocked]
-
+	if len(e.event.Stock) > 0 { // free places for which the days have no room are none
+		r.checkDays(e)
+		r.Capacity -= r.Free - e.event.Total.Free
+		r.Free = e.event.Total.Free
+	}
 	r.checkOwners(e)
-	r.checkConfirmedSales(e)
 	r.checkSections(e)
 	r.checkSeatMap(e)
-	r.checkQueueOutcomes(e)
-	r.checkQueue(e)
-	r.checkMoney(e)
 	return r
+}
+
+// add adds the figures of one date. Each check keeps the details of the first date on which it fails, or else the first's.
+func (r *auditReport) add(date auditReport) {
+	r.Capacity += date.Capacity
+	r.Sold += date.Sold
+	r.Held += date.Held
+	r.Paying += date.Paying
+	r.Free += date.Free
+	r.Blocked += date.Blocked
+	r.Orders += date.Orders
+	r.DoubleSells += date.DoubleSells
+	r.Oversold += date.Oversold
+	for i, check := range date.Checks {
+		if i == len(r.Checks) {
+			r.Checks = append(r.Checks, check)
+		} else if r.Checks[i].OK && !check.OK {
+			r.Checks[i] = check
+		}
+	}
+}
+
+func (r *auditReport) checkDays(e evidence) {
+	days := e.event.Spec.Days
+	sold := make([]int, len(days))
+	for _, o := range e.orders {
+		for _, t := range o.Tickets {
+			for day := range t.Days.All() {
+				if t.Valid() && !t.Extra {
+					sold[day]++
+				}
+			}
+		}
+	}
+	var details []string
+	oversold := false
+	for i, day := range days {
+		oversold = oversold || day.Capacity > 0 && sold[i] > int(day.Capacity)
+		details = append(details, fmt.Sprintf("%s %d of %d", day.Name, sold[i], day.Capacity))
+	}
+	r.check("no day is oversold", !oversold, "%s", strings.Join(details, ", "))
 }
 
 // checkQueueOutcomes follows each queue entry that a buyer received to its end, and compares what the buyer was told
@@ -369,7 +457,7 @@ func (r *auditReport) checkSections(e evidence) {
 			units += int(row.Seats)
 		}
 		r.Oversold += max(n-units, 0)
-		if c := organizer.CountsOf(e.event.Sections[i]); c.Sold != n || c.Capacity != units {
+		if c := organizer.CountsOf(e.event.Sections[i]); c.Sold != n || c.Capacity != units && len(e.event.Stock) == 0 {
 			wrong++
 		}
 	}
@@ -384,7 +472,9 @@ func (r *auditReport) checkSeatMap(e evidence) {
 	sold := 0
 	for _, o := range e.orders {
 		for _, s := range o.Seats {
-			sold++
+			if !e.event.Layout.IsExtra(s) {
+				sold++
+			}
 			if int(s) >= len(e.seats) || e.seats[s] != holdfast.Sold {
 				differ++
 			}

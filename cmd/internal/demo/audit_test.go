@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
@@ -125,6 +126,11 @@ func TestAuditDetectsEachError(t *testing.T) {
 			}
 		}, "no section is oversold"},
 		{"an order for a seat that does not exist", func(e *evidence) { e.orders[0].Seats[0] = 50 }, "no section is oversold"},
+		{"a day has more tickets than places", func(e *evidence) {
+			e.event.Spec.Days = []eventspec.Day{{Name: "Friday", Capacity: 1}}
+			e.event.Stock = make([]eventspec.TierStock, 1)
+			e.orders[0].Tickets = slices.Repeat([]holdfast.Ticket{{Status: holdfast.TicketValid, Days: holdfast.FirstDays(1)}}, 2)
+		}, "no day is oversold"},
 		{"a counter is wrong", func(e *evidence) {
 			e.event.Sections[0].Sold++
 			e.event.Sections[0].Free--

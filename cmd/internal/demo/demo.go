@@ -22,7 +22,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/company"
@@ -100,6 +99,8 @@ orders in every state, and staff in every role, each with a link that signs in t
 		Example: `  holdfast demo
   holdfast demo --exit --buyers 3000 --seats 4000 -o json
   holdfast demo --no-crowd --prequeue 1m
+  holdfast demo --event festival
+  holdfast demo --event tour --no-crowd
   holdfast demo --company`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -121,7 +122,7 @@ orders in every state, and staff in every role, each with a link that signs in t
 	c.Flags().BoolVar(&f.exit, "exit", false, "exit after the audit, also on a terminal")
 	c.Flags().BoolVar(&f.stay, "stay", false, "keep the shop and the dashboard running, also without a terminal")
 	c.MarkFlagsMutuallyExclusive("exit", "stay")
-	c.Flags().StringVar(&f.eventFile, "event", "", "sell the event of this file instead of the example arena")
+	c.Flags().StringVar(&f.eventFile, "event", "", "sell the example festival or tour, or the event of this file, instead of the example arena")
 	c.Flags().IntVar(&f.buyers, "buyers", 0, "number of buyers; 0: one for each seat")
 	c.Flags().IntVar(&f.seats, "seats", 0,
 		"number of seats; 0: as many as this machine can sell quickly, or as in the file of --event")
@@ -186,14 +187,17 @@ type demoReport struct {
 // demonstration is the state of one run of the demo.
 type demonstration struct {
 	demoFlags
-	console      *console.Console
-	keepDir      bool // set when a process fails, so that its log is not deleted
-	cluster      *localcluster.Cluster
-	shop         *localcluster.Shop
-	company      *company.Company // nil if the site has no past
-	client       *client.Client
-	spec         eventspec.Spec
-	event        view.Event
+	console *console.Console
+	keepDir bool // set when a process fails, so that its log is not deleted
+	cluster *localcluster.Cluster
+	shop    *localcluster.Shop
+	company *company.Company // nil if the site has no past
+	client  *client.Client
+	spec    eventspec.Spec
+	event   view.Event
+	// The other dates of a show. They share the waiting room of event, and have its hall.
+	otherSpecs   []eventspec.Spec
+	otherDates   []view.Event
 	crowd        *crowd.Crowd
 	doors        atomic.Pointer[crowd.Doors] // nil until they open
 	endsAtDoor   bool
@@ -213,9 +217,12 @@ func runDemo(ctx context.Context, out *console.Console, f demoFlags) (err error)
 		}
 	}
 	d := &demonstration{demoFlags: f, console: out, started: time.Now(), endsAtDoor: true}
-	if d.spec, err = f.spec(); err != nil {
+	specs, err := f.specs()
+	if err != nil {
 		return err
 	}
+	d.spec = specs[0]
+	d.otherSpecs = specs[1:]
 	cleanUp, err := d.createDir()
 	if err != nil {
 		return err
@@ -245,13 +252,24 @@ func runDemo(ctx context.Context, out *console.Console, f demoFlags) (err error)
 	return errors.Join(err, d.close())
 }
 
-// spec reads the event file and adapts it for the demo, by resizing the venue and shortening the timeouts.
-func (f demoFlags) spec() (eventspec.Spec, error) {
+// specs returns the event to sell, or each date of a show.
+func (f demoFlags) specs() ([]eventspec.Spec, error) {
 	file, err := f.readEvent()
 	if err != nil {
-		return file.Spec, err
+		return nil, err
 	}
-	spec := file.Spec
+	specs := file.Events()
+	f.seats /= len(specs)
+	for i := range specs {
+		if specs[i], err = f.adapt(specs[i]); err != nil {
+			return nil, err
+		}
+	}
+	return specs, nil
+}
+
+// adapt reads the event file and adapts it for the demo, by resizing the venue and shortening the timeouts.
+func (f demoFlags) adapt(spec eventspec.Spec) (_ eventspec.Spec, err error) {
 	if spec, err = fitCapacity(spec, f.seats); err != nil {
 		return spec, &holdfast.Error{Kind: holdfast.Invalid, Op: "demo", Field: "seats", Err: err}
 	}
@@ -315,23 +333,23 @@ func (d *demonstration) open(ctx context.Context) (err error) {
 		return err
 	}
 	d.screen.log("the cluster is ready after %v", time.Since(d.started).Round(time.Millisecond))
-	applied, err := eventplan.Put(ctx, d.client, d.spec)
-	if err != nil {
+	if d.event, err = d.create(ctx, d.spec); err != nil {
 		return err
 	}
-	if d.event, err = d.client.Event(ctx, applied.EventRef); err != nil {
-		return err
-	}
-	if file, err := d.readEvent(); err == nil && file.Picture != nil && d.spec.Details.Picture.Width > 0 {
-		if err := conn.Of(d.client).Send(ctx, applied.EventRef, &command.PutPicture{Data: file.Picture}); err != nil {
+	for _, spec := range d.otherSpecs {
+		date, err := d.create(ctx, spec)
+		if err != nil {
 			return err
 		}
+		d.otherDates = append(d.otherDates, date)
 	}
 	if err := d.blockSeats(ctx); err != nil {
 		return err
 	}
-	if err := queue.Open(ctx, d.client, d.event.EventRef); err != nil {
-		return err
+	for _, date := range d.dates() {
+		if err := queue.Open(ctx, d.client, date.EventRef); err != nil {
+			return err
+		}
 	}
 	if d.shop, err = d.cluster.StartShop(d.shopConfig()); err != nil {
 		return err
@@ -339,9 +357,9 @@ func (d *demonstration) open(ctx context.Context) (err error) {
 	if err := d.shop.Ready(ctx, d.spec.Name); err != nil {
 		return err
 	}
-	d.screen.log("created the event %q with %d seats and a waiting room", d.spec.Title, d.spec.Units()-d.blockedSeats)
+	d.screen.log("created the event %q with %d seats and a waiting room", d.spec.Title, d.units()-d.blockedSeats)
 	for _, address := range d.shop.Addresses {
-		d.screen.log("shop: %s/e/%s", address, d.spec.Name)
+		d.screen.log("shop: %s/e/%s", address, d.spec.ShowName())
 	}
 	return errors.Join(d.cluster.WriteTargets(d.prometheusTargetsFile), d.openDashboard(ctx))
 }

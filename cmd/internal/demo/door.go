@@ -39,6 +39,11 @@ type doorReport struct {
 // no valid ticket.
 func (d *demonstration) admitGuests(ctx context.Context, orders []holdfast.Order) error {
 	admits := func(t holdfast.Ticket) bool { return t.Valid() && !t.Extra }
+	isForLater := func(t holdfast.Ticket) bool { return t.Days != 0 && !t.Days.Has(0) }
+	orders = slices.Clone(orders)
+	for i := range orders { // it is the first day of a festival
+		orders[i].Tickets = slices.DeleteFunc(slices.Clone(orders[i].Tickets), isForLater)
+	}
 	first := slices.IndexFunc(orders, func(o holdfast.Order) bool { return slices.ContainsFunc(o.Tickets, admits) })
 	if first < 0 {
 		return nil

@@ -62,10 +62,11 @@ func newFaultySale(t *testing.T, buyers int, rush time.Duration) *faultySale {
 		started: time.Now(),
 	}
 	s.dir = t.TempDir()
-	var err error
-	if s.spec, err = s.demoFlags.spec(); err != nil {
+	specs, err := s.demoFlags.specs()
+	if err != nil {
 		t.Fatal(err)
 	}
+	s.spec = specs[0]
 	s.screen = newScreen(s.console, func() {})
 	t.Cleanup(func() {
 		if err := s.demonstration.close(); err != nil {

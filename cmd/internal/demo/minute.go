@@ -40,6 +40,7 @@ type minuteFlags struct {
 	profileDir     string
 	crawlTime      time.Duration
 	rateMin        float64
+	dateCount      int
 }
 
 const (
@@ -67,6 +68,7 @@ the crawler missed a page, or --max-ratio or --min-rate was missed. CPU times ne
 		Example: `  holdfast bench minute -o json
   holdfast bench minute --provider-limit 100
   holdfast bench minute --wishes 80
+  holdfast bench minute --dates 6
   holdfast bench minute --short --company 10000 --min-rate 0.9
   holdfast bench minute --buyers 10000 --seats 1000 --duration 10s --against ./holdfast-old`,
 		Args: cobra.NoArgs,
@@ -76,6 +78,8 @@ the crawler missed a page, or --max-ratio or --min-rate was missed. CPU times ne
 				return console.Usage(cmd, "--buyers must be 10 to %d", minuteBuyersMax)
 			case f.seats < minuteSeatsMin || f.seats > minuteSeatsMax:
 				return console.Usage(cmd, "--seats must be %d to %d", minuteSeatsMin, minuteSeatsMax)
+			case f.dateCount < 1 || f.dateCount > eventspec.DatesMax || f.seats/f.dateCount < minuteSeatsMin:
+				return console.Usage(cmd, "--dates must be 1 to %d, with at least %d seats for each", eventspec.DatesMax, minuteSeatsMin)
 			case f.duration <= 0:
 				return console.Usage(cmd, "--duration must be positive")
 			case f.providerLimit < 10 || f.providerLimit > 100_000:
@@ -104,6 +108,7 @@ the crawler missed a page, or --max-ratio or --min-rate was missed. CPU times ne
 	flags.Uint32Var(&f.providerLimit, "provider-limit", localcluster.ProviderLimitDefault,
 		"requests per second that the payment provider allows in all, a quarter of them for each endpoint; an ordinary Stripe account has 100")
 	flags.IntVar(&f.wishPercent, "wishes", 0, "percentage of buyers who choose seats with a wish while they wait")
+	flags.IntVar(&f.dateCount, "dates", 1, "divide the seats among this many dates of a tour, which share the waiting room")
 	flags.BoolVar(&f.noCDN, "no-cdn", false, "send every request to the frontends")
 	flags.BoolVar(&f.noKill, "no-kill", false, "do not kill the leader")
 	flags.BoolVar(&f.short, "short", false, "close the queue when the costs are measured, at 95 % of the seats")
@@ -188,12 +193,20 @@ sections:
 // runMinute runs one sale.
 func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *MinuteReport, err error) {
 	d := &demonstration{demoFlags: f.demoFlags, console: out, started: time.Now(), screen: plainScreen(out)}
-	if d.spec, err = minuteSpec(f.seats); err != nil {
+	dates := max(f.dateCount, 1)
+	d.seats = f.seats / dates * dates
+	if d.spec, err = minuteSpec(f.seats / dates); err != nil {
 		return nil, err
 	}
 	// Before the draw, each visitor polls four times per CallMs, the time they get to respond when their turn comes. A
 	// longer run has more visitors, so raise CallMs to limit the polling load.
 	d.spec.Queue.CallMs = max(d.spec.Queue.CallMs, uint32(min(f.prequeue, 4*time.Minute).Milliseconds()))
+	for n := 2; n <= dates; n++ {
+		date := d.spec
+		date.Name = fmt.Sprint(d.spec.Name, "-", n)
+		date.Details.Show = d.spec.Name
+		d.otherSpecs = append(d.otherSpecs, date)
+	}
 	cleanUp, err := d.createDir()
 	if err != nil {
 		return nil, err

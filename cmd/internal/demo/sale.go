@@ -3,14 +3,15 @@ package demo
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/clusterstatus"
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
-	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
@@ -37,7 +38,14 @@ func (d *demonstration) runSale(ctx context.Context) error {
 
 // crowdConfig returns the settings for the demo's simulated buyers, who pay almost immediately.
 func (d *demonstration) crowdConfig() crowd.Config {
+	var dates []string
+	for _, date := range d.dates() {
+		if len(d.otherDates) > 0 {
+			dates = append(dates, date.Name)
+		}
+	}
 	return crowd.Config{
+		Dates:          dates,
 		Frontends:      d.shop.Addresses,
 		Provider:       d.shop.SandboxURL,
 		Event:          d.event,
@@ -87,10 +95,7 @@ func (d *demonstration) sendBuyers(ctx context.Context, open, faults func(contex
 
 // openSale makes the draw, which puts the queue in random order, and then opens the sale.
 func (d *demonstration) openSale(ctx context.Context) error {
-	if err := conn.Of(d.client).Send(ctx, d.event.EventRef, &command.Draw{}); err != nil {
-		return err
-	}
-	if err := conn.Of(d.client).Send(ctx, d.event.EventRef, &command.SetSale{State: holdfast.SaleOpen}); err != nil {
+	if err := d.drawAndOpen(ctx); err != nil {
 		return err
 	}
 	d.saleOpenedAt = time.Now()
@@ -142,7 +147,7 @@ func (d *demonstration) awaitSettlement(ctx context.Context) error {
 		d.spec.HoldRules.PayWindowMs)*time.Millisecond+holdfast.PaymentGracePeriod+localcluster.StartTimeout)
 	defer cancel()
 	for {
-		e, err := d.client.Event(ctx, d.event.EventRef)
+		e, err := d.readSale(ctx)
 		if err != nil {
 			return err
 		}
@@ -167,7 +172,8 @@ func (d *demonstration) pendingPayments(ctx context.Context) (pending int, err e
 			return 0, err
 		}
 		// A company's past has refunds that wait for staff.
-		if effect.Event.ID == d.event.ID && effect.Kind != holdfast.EffectReceipt && effect.Kind != holdfast.EffectNotify {
+		isOfSale := slices.ContainsFunc(d.dates(), func(date view.Event) bool { return date.ID == effect.Event.ID })
+		if isOfSale && effect.Kind != holdfast.EffectReceipt && effect.Kind != holdfast.EffectNotify {
 			pending++
 		}
 	}

@@ -128,7 +128,7 @@ func (s *screen) watch(ctx context.Context, d *demonstration) {
 			acked := d.crowd.Live.Answers.Load()
 			rate := float64(acked-before) / every.Seconds()
 			before = acked
-			e, err := d.client.Event(ctx, d.event.EventRef, client.AllowStale())
+			e, err := d.readSale(ctx, client.AllowStale())
 			if err != nil || e.Revision < latest {
 				// Skip this update if the read failed, or if a lagging node returned older data than is already shown.
 				continue
@@ -146,7 +146,7 @@ func (s *screen) watch(ctx context.Context, d *demonstration) {
 				}
 				s.log(
 					"sold %5d  held %5d  free %5d of %d | %5d in queue, %5d shopping | %s paid | %6.0f responses/s | limit: %s",
-					e.Total.Sold, e.Total.Held+e.Total.Paying, e.Total.Free, d.spec.Units(), live.InQueue.Load(),
+					e.Total.Sold, e.Total.Held+e.Total.Paying, e.Total.Free, d.units(), live.InQueue.Load(),
 					live.Shopping.Load(), d.paid(), rate, limit)
 			}
 		}
@@ -168,7 +168,7 @@ func (s *screen) render(ctx context.Context, d *demonstration, e view.Event, rat
 	fmt.Fprintf(&b, "money     %6d orders   %s confirmed to buyers, %s sold\n",
 		live.Orders.Load(), d.paid(), soldValue(e))
 	fmt.Fprintf(&b, "seats     %6d sold  %6d held  %6d free  %4d blocked  of %d\n\n",
-		e.Total.Sold, e.Total.Held+e.Total.Paying, e.Total.Free, e.Total.Blocked, d.spec.Units())
+		e.Total.Sold, e.Total.Held+e.Total.Paying, e.Total.Free, e.Total.Blocked, d.units())
 	for i, n := range e.Tiers {
 		fmt.Fprintf(
 			&b,

@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/office/eventexample"
 )
 
@@ -36,8 +37,13 @@ const (
 
 // readEvent reads the event file, or the built-in example if no file was given.
 func (f *demoFlags) readEvent() (eventfile.File, error) {
-	if f.eventFile == "" {
-		return eventfile.ParseIn(eventexample.Files, "event.yaml", eventexample.Arena)
+	if example, isExample := examples[f.eventFile]; isExample {
+		file, err := eventfile.ParseIn(eventexample.Files, "event.yaml", example)
+		if len(file.Dates) > 0 { // the demo draws when it is ready
+			file.Spec.Queue = eventspec.QueueRules{}
+			file.Spec.TimeZone = eventspec.TimeZone{Name: file.Spec.TimeZone.Name, Release: file.Spec.TimeZone.Release}
+		}
+		return file, err
 	}
 	loaded, err := cli.LoadEventFile(f.eventFile, os.Stdin)
 	return loaded.File, err
@@ -56,7 +62,7 @@ func (f *demoFlags) chooseSize(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	f.seats, f.buyers = defaultSize(*f, file.Spec.Units(), rate)
+	f.seats, f.buyers = defaultSize(*f, file.Spec.Units()*max(len(file.Dates), 1), rate)
 	f.admissionRate = max(f.buyers/saleSeconds, demoRateMin)
 	return nil
 }
@@ -119,3 +125,6 @@ func measureMachine(ctx context.Context) (float64, error) {
 	sending.Wait()
 	return float64(answered.Load()) / time.Since(began).Seconds(), nil
 }
+
+// examples has the events that --event can name instead of a file.
+var examples = map[string][]byte{"": eventexample.Arena, "festival": eventexample.Festival, "tour": eventexample.Tour}

@@ -9,10 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
-	"github.com/holdfast-db/holdfast/internal/protocol/command"
-	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
@@ -62,10 +59,7 @@ func (d *demonstration) serveVisitors(ctx context.Context) error {
 	if !timing.Sleep(ctx, d.prequeue) {
 		return nil
 	}
-	if err := conn.Of(d.client).Send(ctx, d.event.EventRef, &command.Draw{}); err != nil {
-		return err
-	}
-	if err := conn.Of(d.client).Send(ctx, d.event.EventRef, &command.SetSale{State: holdfast.SaleOpen}); err != nil {
+	if err := d.drawAndOpen(ctx); err != nil {
 		return err
 	}
 	d.screen.close()

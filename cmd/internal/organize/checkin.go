@@ -88,6 +88,12 @@ func drawScans(w io.Writer, o organizer.ScanList) {
 func drawAttendance(w io.Writer, o organizer.Attendance) {
 	fmt.Fprintf(w, "%d of %d tickets are inside; arrived: %d; conflicts: %d\n\n", o.Inside, o.Tickets, o.Arrived,
 		o.Conflicts)
+	for _, day := range o.Days {
+		fmt.Fprintf(w, "%s: %d of %d came\n", day.Name, day.Arrived, day.Tickets)
+	}
+	if len(o.Days) > 0 {
+		fmt.Fprintln(w)
+	}
 	console.Row(w, "DOOR", "IN", "OUT", "REFUSED", "LAST SCAN")
 	for _, d := range o.Doors {
 		console.Row(w, cmp.Or(d.Name, "(others)"), d.In, d.Out, d.Refused, formatTime(d.LastAt))

@@ -19,12 +19,13 @@ import (
 // This file reads event files, and prints their examples and their schema.
 
 func eventExample(a *cli.App) *command {
-	examples := map[string][]byte{"arena": eventexample.Arena, "theatre": eventexample.Theatre, "show": eventexample.Show}
+	examples := map[string][]byte{"arena": eventexample.Arena, "theatre": eventexample.Theatre, "show": eventexample.Show,
+		"festival": eventexample.Festival, "tour": eventexample.Tour}
 	c := newCommand(a, &cobra.Command{
-		Use:       "[arena|theatre|show]",
-		Short:     "Print an example event file: an arena, a theatre with a presale and child prices, or a show with dates",
+		Use:       "[arena|theatre|show|festival|tour]",
+		Short:     "Print an example event file: an arena, a theatre with a presale, a show with dates, a festival or a tour",
 		Args:      cobra.MatchAll(cobra.MaximumNArgs(1), cobra.OnlyValidArgs),
-		ValidArgs: []string{"arena", "theatre", "show"},
+		ValidArgs: []string{"arena", "theatre", "show", "festival", "tour"},
 	})
 	c.run = func() error {
 		_, err := a.Out.Write(examples[cmp.Or(strings.Join(c.args, ""), "arena")])

@@ -171,8 +171,8 @@ func (t *Table) Revoke(event uint16, codes []holdfast.AccessCode) bool {
 // index. It is needed when an edit of the event changes those indexes. Nothing changes until the caller calls commit.
 // If the edit removed something that a code refers to, the code is revoked and its terms are cleared.
 //
-// fits is false if the table has no room for the new terms.
-func (t *Table) Renumber(event uint16, renumbering *eventspec.Renumbering) (commit func(), lost Lost, fits bool) {
+// Call commit only if HasRoomFor(addedTerms), and the table has not changed since.
+func (t *Table) Renumber(event uint16, renumbering *eventspec.Renumbering) (commit func(), lost Lost, addedTerms int) {
 	type change struct {
 		terms       uint32
 		revoke      bool
@@ -208,7 +208,12 @@ func (t *Table) Renumber(event uint16, renumbering *eventspec.Renumbering) (comm
 			}
 		}
 		t.dropUnusedTerms()
-	}, lost, len(t.terms)+len(added) <= termsMax
+	}, lost, len(added)
+}
+
+// HasRoomFor reports whether the table can store this many more sets of terms.
+func (t *Table) HasRoomFor(addedTerms int) bool {
+	return addedTerms == 0 || len(t.terms)+addedTerms <= termsMax
 }
 
 // Lost counts the valid codes that an update would revoke. Field and Name say what one of them refers to.

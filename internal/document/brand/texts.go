@@ -35,6 +35,7 @@ func EventTexts(s *eventspec.Spec) []Text {
 	for i := range s.Tiers {
 		all = append(all, Text{"About a price category", &s.Tiers[i].Description})
 	}
+	addAll(&all, "Day", &s.Days, func(day *eventspec.Day) *string { return &day.Name })
 	addAll(&all, "Price type", &s.Prices.Types, func(t *eventspec.PriceType) *string { return &t.Name })
 	addAll(&all, "Price step", &s.Prices.Steps, func(t *eventspec.PriceStep) *string { return &t.Name })
 	addAll(&all, "Phase", &s.Phases, func(p *eventspec.Phase) *string { return &p.Name })

@@ -3,6 +3,7 @@ package eventinfo
 import (
 	"bytes"
 	"cmp"
+	"encoding/hex"
 	"net/url"
 	"strconv"
 	"strings"
@@ -29,7 +30,8 @@ const durationDefault = 2 * time.Hour
 
 // Calendar returns the event as an iCalendar file (RFC 5545), or nil if it has no start time. The entry links to
 // address, the URL of the event or order, and has changedAt as its timestamp. version is the version of spec, which
-// lets calendar apps replace an older entry, or remove it if the event is cancelled.
+// lets calendar apps replace an older entry, or remove it if the event is cancelled. An event that lists days has an entry
+// for each: see OnDays.
 //
 // Times are in UTC, so that every calendar shows the right instant without knowing the rules of the venue's time zone.
 func Calendar(spec *eventspec.Spec, address string, version uint32, changedAt time.Time, l *locale.Locale) []byte {
@@ -56,28 +58,40 @@ func Calendar(spec *eventspec.Spec, address string, version uint32, changedAt ti
 		method = "CANCEL"
 	}
 	line("METHOD", method)
-	line("BEGIN", "VEVENT")
 	site, _ := url.Parse(address)
-	text("UID", spec.Name+"@"+cmp.Or(site.Host, "holdfast"))
-	line("DTSTAMP", changedAt.UTC().Format(layout))
-	line("SEQUENCE", strconv.FormatUint(uint64(version), 10))
-	line("DTSTART", at(d.Starts.UnixMs))
-	line("DTEND", at(ends))
-	if spec.Status == eventspec.StatusCancelled {
-		line("STATUS", "CANCELLED")
+	days := spec.Days
+	if len(days) == 0 {
+		days = []eventspec.Day{{Starts: d.Starts, Ends: eventspec.LocalTime{UnixMs: ends}}}
 	}
-	if d.Contact.Mail != "" { // RFC 5546: calendars accept a change only from the entry's organizer
-		line("ORGANIZER", "mailto:"+d.Contact.Mail)
+	for i, day := range days {
+		title := Title(spec)
+		uidSuffix := ""
+		if day.Name != "" { // the name outlasts a postponement
+			title += ": " + day.Name
+			uidSuffix = "-" + hex.EncodeToString([]byte(day.Name))
+		}
+		line("BEGIN", "VEVENT")
+		text("UID", spec.Name+uidSuffix+"@"+cmp.Or(site.Host, "holdfast"))
+		line("DTSTAMP", changedAt.UTC().Format(layout))
+		line("SEQUENCE", strconv.FormatUint(uint64(version), 10))
+		line("DTSTART", at(day.Starts.UnixMs))
+		line("DTEND", at(day.Ends.UnixMs))
+		if spec.Status == eventspec.StatusCancelled {
+			line("STATUS", "CANCELLED")
+		}
+		if d.Contact.Mail != "" { // RFC 5546: calendars accept a change only from the entry's organizer
+			line("ORGANIZER", "mailto:"+d.Contact.Mail)
+		}
+		text("SUMMARY", title)
+		text("LOCATION", Where(spec))
+		if d.Doors.IsSet() && i == 0 {
+			text("DESCRIPTION", l.Text("Doors open at {value}", "value", TimeOfDay(d.Doors, spec, l)))
+		}
+		if site.Host != "" { // omit the URL if no public address is configured, as in tests and demos
+			line("URL", address)
+		}
+		line("END", "VEVENT")
 	}
-	text("SUMMARY", Title(spec))
-	text("LOCATION", Where(spec))
-	if d.Doors.IsSet() {
-		text("DESCRIPTION", l.Text("Doors open at {value}", "value", TimeOfDay(d.Doors, spec, l)))
-	}
-	if site.Host != "" { // omit the URL if no public address is configured, as in tests and demos
-		line("URL", address)
-	}
-	line("END", "VEVENT")
 	line("END", "VCALENDAR")
 	return []byte(b.String())
 }

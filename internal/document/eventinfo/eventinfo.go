@@ -42,16 +42,13 @@ func When(spec *eventspec.Spec, l *locale.Locale) string {
 	return text
 }
 
-// nightEndsHour is the hour until which a time after midnight still belongs to the evening before.
-const nightEndsHour = 6
-
 // isOtherDay reports whether t needs a date beside the event's start. The night after the start needs none.
 func isOtherDay(t eventspec.LocalTime, spec *eventspec.Spec) bool {
 	starts := VenueTime(spec.Details.Starts, spec.TimeZone.Name)
 	at := VenueTime(t, spec.TimeZone.Name)
 	year, month, day := starts.Date()
 	return at.Before(time.Date(year, month, day, 0, 0, 0, 0, starts.Location())) ||
-		at.After(time.Date(year, month, day+1, nightEndsHour, 0, 0, 0, starts.Location())) ||
+		at.After(time.Date(year, month, day+1, eventspec.NightEndsHour, 0, 0, 0, starts.Location())) ||
 		!at.Before(starts.AddDate(0, 0, 1))
 }
 

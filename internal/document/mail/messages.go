@@ -259,8 +259,13 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 	if isCancellation || slices.Contains(reasonsWithTickets, reason) {
 		v.addReservations(data)
 	}
-	v.When = eventinfo.When(data.Spec, tr)
-	v.Doors = eventinfo.TimeOfDay(data.Spec.Details.Doors, data.Spec, tr)
+	var days holdfast.DaySet
+	for _, t := range data.Tickets {
+		days |= t.Days
+	}
+	visit := eventinfo.OnDays(data.Spec, days)
+	v.When = eventinfo.When(visit, tr)
+	v.Doors = eventinfo.TimeOfDay(visit.Details.Doors, visit, tr)
 	v.Where = eventinfo.Where(data.Spec)
 	d := &data.Spec.Details
 	v.Performers = strings.Join(d.Performers, ", ")
@@ -284,7 +289,7 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 		reason == holdfast.NotificationEventChanged {
 		// People share calendar entries, so the entry links to the event page. A link to the order would give others
 		// access to the tickets.
-		message.Calendar = eventinfo.Calendar(data.Spec, site+"/e/"+data.EventName, data.EventVersion, data.SoldAt, tr)
+		message.Calendar = eventinfo.Calendar(visit, site+"/e/"+data.EventName, data.EventVersion, data.SoldAt, tr)
 	}
 	return message, nil
 }

@@ -185,7 +185,7 @@ func testText(l *locale.Locale) string { return l.Text("TEST: from a shop in tes
 
 func (s *sheet) drawA4(t Printable) error {
 	d := s.Document
-	spec := s.Spec
+	spec := eventinfo.OnDays(s.Spec, t.Days)
 	l := s.l
 	palette := s.Brand.Look(l).Palette(false)
 	code, err := encode(t.Code)
@@ -199,6 +199,9 @@ func (s *sheet) drawA4(t Printable) error {
 	y = d.Text(left, y, width, plain, strings.Join(details.Performers, ", "))
 	y = d.Text(left, y+gap, width, pdf.Style{Size: 14, Bold: true, Colour: rgba(palette.Accent), Lines: 2},
 		eventinfo.When(spec, l))
+	if days := t.ValidOn(l); days != "" {
+		y = d.Text(left, y+2, width, pdf.Style{Size: 12, Bold: true, Colour: ink, Lines: 2}, days)
+	}
 	if doors := eventinfo.TimeOfDay(details.Doors, spec, l); doors != "" {
 		y = d.Text(left, y+2, width, plain, l.Text("Doors open at {value}", "value", doors))
 	}
@@ -230,8 +233,11 @@ func (s *sheet) drawA4(t Printable) error {
 	y = max(y-gap, below) + padding - 4
 	d.Frame(margin, margin, cardWidth, y-margin, border)
 	d.Fill(margin-0.5, margin-0.5, cardWidth+1, 8, rgba(palette.Brand))
-	y = d.Text(left, y+gap, width, noteStyle,
-		l.Text("Show this code on paper or on your phone. It works once, so do not share it or post it online."))
+	note := l.Text("Show this code on paper or on your phone. It works once, so do not share it or post it online.")
+	if t.Days.Len() > 1 {
+		note = l.Text("Show this code on paper or on your phone. It works once on each day, so do not share it or post it online.")
+	}
+	y = d.Text(left, y+gap, width, noteStyle, note)
 	if contact := strings.Trim(details.Contact.Name+", "+details.Contact.Mail, ", "); contact != "" {
 		d.Text(left, y+4, width, noteStyle, l.Text("Organizer: {value}", "value", contact))
 	}

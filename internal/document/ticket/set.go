@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
@@ -46,9 +47,10 @@ func (s Set) IsTest() bool { return s.Spec.PaymentRules.Mode == holdfast.ModeTes
 // Printable is a ticket with everything that is printed on it.
 type Printable struct {
 	ordersummary.Ticket
-	Holder  string         // may be empty
-	Answers []Field        // to the checkout's questions for each ticket
-	Price   holdfast.Money // zero, without a currency, for a friend, and if the ticket came from another date
+	Holder   string         // may be empty
+	DayNames string         // the days that it is for, if the event lists any
+	Answers  []Field        // to the checkout's questions for each ticket
+	Price    holdfast.Money // zero, without a currency, for a friend, and if the ticket came from another date
 	// The ticket is number Position of Count. Extras are counted apart, and a refund changes neither number.
 	Position, Count int
 	// Exactly one of these is set. Reason says in English why the ticket cannot be used: see locale.Locale.Text.
@@ -75,7 +77,7 @@ func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 			continue
 		}
 		p := Printable{Ticket: t, Holder: holder.Person.Name, Code: codes[i],
-			Reason: reasons[t.Status]}
+			Reason: reasons[t.Status], DayNames: eventinfo.Days(order.Spec, t.Days)}
 		if holder.Only == 0 && order.PaidBy == nil {
 			p.Price = holdfast.Money{AmountMinor: t.Amounts.Total(), Currency: order.Total.Currency}
 		}
@@ -180,4 +182,12 @@ func (t Printable) HolderFields(l *locale.Locale) []Field {
 
 func withValues(fields []Field) []Field {
 	return slices.DeleteFunc(fields, func(f Field) bool { return f.Value == "" })
+}
+
+// ValidOn returns a line such as "Valid on: Friday, Sunday", or "" if the event lists no days.
+func (t Printable) ValidOn(l *locale.Locale) string {
+	if t.DayNames == "" {
+		return ""
+	}
+	return l.Text("Valid on: {days}", "days", t.DayNames)
 }

@@ -45,12 +45,13 @@ func (s *sheet) drawStock(t Printable) error {
 		titleStyle = pdf.Style{Size: 10, Bold: true, Lines: 2}
 	}
 	y := line(stockMargin+8, titleStyle, title)
-	y = line(y+1, pdf.Style{Size: 10, Bold: true}, eventinfo.When(s.Spec, s.l))
-	doors := eventinfo.TimeOfDay(s.Spec.Details.Doors, s.Spec, s.l)
+	spec := eventinfo.OnDays(s.Spec, t.Days)
+	y = line(y+1, pdf.Style{Size: 10, Bold: true}, eventinfo.When(spec, s.l))
+	doors := eventinfo.TimeOfDay(spec.Details.Doors, spec, s.l)
 	if doors != "" {
 		doors = s.l.Text("Doors open at {value}", "value", doors)
 	}
-	line(y, small, s.Spec.Details.Venue.Name, doors)
+	line(y, small, t.ValidOn(s.l), spec.Details.Venue.Name, doors)
 
 	// The section has the room that the row and the seat leave.
 	const (

@@ -119,8 +119,8 @@ func appleFields(fields ...ticket.Field) []object {
 func appleColour(c brand.Colour) string { return fmt.Sprintf("rgb(%d, %d, %d)", c[0], c[1], c[2]) }
 
 func (a *appleIssuer) describe(set ticket.Set, t ticket.Printable, l *locale.Locale) object {
-	spec := set.Spec
-	details := &set.Spec.Details
+	spec := eventinfo.OnDays(set.Spec, t.Days)
+	details := &spec.Details
 	title := eventinfo.Title(set.Spec)
 	field := func(key, label, value string) ticket.Field { return ticket.Field{Key: key, Label: label, Value: value} }
 	front := []ticket.Field{field("date", l.Text("Date"), eventinfo.When(spec, l))}
@@ -150,7 +150,7 @@ func (a *appleIssuer) describe(set ticket.Set, t ticket.Printable, l *locale.Loc
 			"headerFields":    appleFields(field("position", "", t.OneOf(l))),
 			"primaryFields":   appleFields(field("event", details.Venue.Name, title)),
 			"secondaryFields": appleFields(front...),
-			"auxiliaryFields": appleFields(t.SeatFields(l)...),
+			"auxiliaryFields": appleFields(append(t.SeatFields(l), field("days", l.Text("Days"), t.DayNames))...),
 			"backFields": appleFields(slices.Concat([]ticket.Field{
 				field("doors", l.Text("Doors"), eventinfo.TimeOfDay(details.Doors, spec, l)),
 				field("venue", l.Text("Venue"), eventinfo.Where(spec)),

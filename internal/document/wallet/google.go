@@ -220,9 +220,12 @@ func (g *googleIssuer) pass(classID string, set ticket.Set, t ticket.Printable, 
 	} else if t.PriceType != "" {
 		pass["ticketType"] = localized(cut(t.PriceType, textBytes), l)
 	}
+	if t.DayNames != "" {
+		pass["textModulesData"] = []object{{"id": "days", "header": l.Text("Days"), "body": cut(t.DayNames, textBytes)}}
+	}
 	// A link that must have the class too has no room for this. The class has the end then.
 	if isStored, _ := g.classes.Get(classID); isStored && set.Spec.EndMs() != 0 {
-		pass["validTimeInterval"] = object{"end": object{"date": validUntil(set.Spec)}}
+		pass["validTimeInterval"] = object{"end": object{"date": validUntil(eventinfo.OnDays(set.Spec, t.Days))}}
 	}
 	g.setID(pass)
 	return pass

@@ -150,3 +150,17 @@ func TestADateCanTakeTheTimeOfACancelledOrPostponedOne(t *testing.T) {
 	// What is shared names the show, from whichever date it is taken.
 	owner.get("/dashboard/events/"+thirdDate+"/edit/publish").want(200, "/e/gala<")
 }
+
+func TestADateGetsItsOwnPriceInTheForm(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	owner := s.as(holdfast.RoleOwner)
+	addDates(owner)
+	owner.form("/dashboard/events/gala/edit/details").send("dates["+secondDate+"].price.stalls", "40").confirm()
+	owner.form("/dashboard/events/gala/edit/prices").send("tiers[stalls].price", "30").confirm()
+	for name, want := range map[string]int64{"gala": 30_00, secondDate: 40_00} {
+		if got := s.named(name).Spec.Tiers[0].PriceMinor; got != want {
+			t.Errorf("%s costs %d, want %d", name, got, want)
+		}
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
 )
@@ -110,4 +111,17 @@ func (d *Dashboard) scannerFile(req *request) error {
 	h.Set("Service-Worker-Allowed", Path+"/events/")
 	_, _ = req.w.Write(content)
 	return nil
+}
+
+// entrance is a door that a scanner can be set to.
+type entrance struct {
+	Name  string
+	Takes string // its tickets and extras; empty if it takes any ticket
+}
+
+func entrancesOf(e *view.Event) (all []entrance) {
+	for _, name := range e.Spec.Entrances {
+		all = append(all, entrance{Name: name, Takes: strings.Join(e.Spec.AdmittedNames(name), ", ")})
+	}
+	return all
 }

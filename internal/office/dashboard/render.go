@@ -31,8 +31,9 @@ var functions = template.FuncMap{
 	"minor": func(e *view.Event, minor int64) string {
 		return locale.English.Money(holdfast.Money{AmountMinor: minor, Currency: e.Spec.Currency})
 	},
-	"title": func(e *view.Event) string { return eventinfo.Title(&e.Spec) },
-	"when":  func(e *view.Event) string { return eventinfo.When(&e.Spec, locale.English) },
+	"title":     func(e *view.Event) string { return eventinfo.Title(&e.Spec) },
+	"entrances": entrancesOf,
+	"when":      func(e *view.Event) string { return eventinfo.When(&e.Spec, locale.English) },
 
 	"deliveryResult": deliveryResult,
 

@@ -52,7 +52,23 @@ func Run(
 		{Check: "receipts", Advice: checkSeller(&e.Spec)},
 		{Check: "printing", Advice: checkPrinting(ctx, c, &e.Spec)},
 		{Check: "wheelchair spaces", Advice: checkWheelchairSpaces(&e.Spec)},
+		{Check: "days", Advice: checkDays(&e.Spec)},
 	}
+}
+
+// checkDays says what the doors do with an event of several days that lists none, and what an allocation cannot keep.
+func checkDays(s *eventspec.Spec) string {
+	limits := s.DayLimits()
+	switch {
+	case len(s.Days) == 0 && len(s.DayEnds()) > 0:
+		return "the event lasts several days, so every ticket enters once on each; list its days to say when they end, " +
+			"and to sell day tickets"
+	case len(s.Days) == 0 && s.Details.Starts.IsSet() && s.EndMs()-s.Details.Starts.UnixMs > 2*24*time.Hour.Milliseconds():
+		return "the event is so long that every ticket enters only once in all; list its days to change that"
+	case limits.Any() && len(s.Allocations) > 0:
+		return "an allocation keeps no places of a day: lower the day's capacity until its tickets are given out"
+	}
+	return ""
 }
 
 const needsOperator = "not checked: this needs an operator's access"

@@ -19,7 +19,17 @@ var Theatre = upcoming(theatre, time.Now())
 // Show is the file of a play with three dates.
 var Show = upcoming(show, time.Now())
 
+// Festival has three days, day tickets, a pass, extras and entrances.
+var Festival = upcoming(festival, time.Now())
+
+// Tour has six dates in three places, with one waiting room.
+var Tour = upcoming(tour, time.Now())
+
 var (
+	//go:embed festival.yaml
+	festival []byte
+	//go:embed tour.yaml
+	tour []byte
 	//go:embed show.yaml
 	show []byte
 	//go:embed event.yaml

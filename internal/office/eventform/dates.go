@@ -13,13 +13,14 @@ var dateFields = []field{
 var (
 	// allDates is for a show, and furtherDates for an event with one date, whose times are fields of the event.
 	allDates = group{
-		title:  "Dates",
-		list:   "dates",
-		add:    "Add a date",
-		sortBy: "starts",
-		fields: dateFields,
-		shown:  isShow,
-		intro:  "Each date has its own seats and its own sale. Everything else is edited once, for all of them.",
+		title:   "Dates",
+		list:    "dates",
+		add:     "Add a date",
+		sortBy:  "starts",
+		fields:  dateFields,
+		columns: dateColumns,
+		shown:   isShow,
+		intro:   "Each date has its own seats, and can have its own venue and prices. Everything else is edited once, for all of them.",
 	}
 	furtherDates = group{
 		title:  "Further dates",
@@ -27,10 +28,26 @@ var (
 		add:    "Add a date",
 		sortBy: "starts",
 		fields: dateFields,
-		shown:  func(f *Form) bool { return !isShow(f) && !f.OneOfSeveralFiles },
+		shown:  func(f *Form) bool { return !isShow(f) && !f.OneOfSeveralFiles && f.stored.get("days") == nil },
 		intro:  "Does it run more than once? The dates share hall, prices, codes and limits, and you edit them together.",
 	}
 )
+
+// tierPrices begins the key of a date's own price. The name of the tier follows; see Form.path.
+const tierPrices = "price."
+
+// dateColumnsMax is the number of tiers up to which each date has an input for each.
+const dateColumnsMax = 8
+
+func dateColumns(f *Form) []field {
+	all := []field{{key: "venue.name", label: "Other venue", width: 6}, {key: "venue.address", label: "Its address", width: 6}}
+	tiers := f.stored.list("tiers")
+	for _, tier := range tiers[:min(len(tiers), dateColumnsMax)] {
+		all = append(all, field{key: tierPrices + tier.text("name"), label: "Own price: " + tier.text("name"), kind: price,
+			example: tier.text("price")})
+	}
+	return all
+}
 
 func isShow(f *Form) bool { return f.stored.get("dates") != nil }
 

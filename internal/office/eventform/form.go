@@ -138,6 +138,9 @@ func (f *Form) path(x field) []string {
 	if id, ok := strings.CutPrefix(x.key, typePrices); ok {
 		return []string{"prices", f.typed[rowName("price_types", id)+".name"]}
 	}
+	if tier, ok := strings.CutPrefix(x.key, tierPrices); ok {
+		return []string{"prices", tier}
+	}
 	return strings.Split(x.key, ".")
 }
 

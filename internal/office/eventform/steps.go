@@ -75,7 +75,7 @@ var (
 )
 
 // Create is the form for a new event.
-var Create = &Step{Path: "new", Title: "New event", edit: setHall, groups: []group{
+var Create = &Step{Path: "new", Title: "New event", edit: setUpNewEvent, groups: []group{
 	{title: "Organization", shown: func(f *Form) bool { return len(f.Organizations) > 1 }, fields: []field{
 		{key: "organization", label: "The event belongs to", kind: choice, get: always(""),
 			options: func(f *Form) []Option { return optionsOf("", f.Organizations, strings.Clone)[1:] }},
@@ -83,12 +83,12 @@ var Create = &Step{Path: "new", Title: "New event", edit: setHall, groups: []gro
 	{title: "What and when", fields: []field{title, starts, timeZone, currency, venueName,
 		{key: "name", label: "Address in the shop", kind: address, width: 6, standIn: "event", derive: fromTitle,
 			hint: "Empty: made from the title. It cannot be changed later."}}},
-	{title: "The hall", intro: "You can change its size in the next steps, or upload your own seating plan.",
-		fields: []field{template}},
+	{title: "To start with", intro: "You can change all of it in the next steps, or upload your own seating plan.",
+		fields: []field{newTemplate}},
 }}
 
 // Details is the step for what buyers read about the event.
-var Details = &Step{Path: "details", Title: "Details", edit: joinDates, groups: []group{
+var Details = &Step{Path: "details", Title: "Details", edit: editDetails, groups: []group{
 	{title: "About the event", fields: []field{
 		title,
 		{key: "description", label: "Description", kind: paragraphs, width: 12,
@@ -105,6 +105,7 @@ var Details = &Step{Path: "details", Title: "Details", edit: joinDates, groups: 
 	}},
 	allDates,
 	furtherDates,
+	days,
 	{title: "Whom buyers can ask", fields: []field{
 		{key: "contact.name", label: "Organizer", width: 6},
 		{key: "contact.mail", label: "Mail address", kind: mail, width: 6},
@@ -158,8 +159,10 @@ var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edi
 			{key: "needs_code", label: "Only with an access code", kind: tick},
 		}},
 	{title: "Price categories", list: "tiers", add: "Add a price category", columns: priceColumns,
-		refs:   []string{"sections.*.tier", "sections.*.rows.*.tier", "sections.*.rows.*.seat_tiers.!"},
-		fields: []field{name, {key: "description", label: "Description", example: "Shown if there are no numbered seats"}}},
+		refs: []string{"sections.*.tier", "sections.*.rows.*.tier", "sections.*.rows.*.seat_tiers.!", "dates.*.prices.?",
+			"entrances.*.admits.*"},
+		fields: []field{name, {key: "description", label: "Description", example: "Shown if there are no numbered seats"},
+			daysField("None ticked: a pass for all days.")}},
 	{
 		title:   "Early bird prices",
 		list:    priceSteps,
@@ -362,13 +365,15 @@ var Checkout = &Step{Path: "checkout", Title: "Checkout", groups: []group{
 			width: 6, example: "At the start"},
 		{key: "notify", label: "Send orders to the organization's webhooks", kind: tick, width: 12},
 	}},
-	{title: "Extras", list: "extras", add: "Add an extra",
+	{title: "Extras", list: "extras", refs: []string{"entrances.*.admits.*"}, add: "Add an extra",
 		intro: "Things that buyers can add to their tickets, such as parking or a programme.", fields: []field{
 			{key: "name", label: "Name", width: 3, standIn: anyName},
 			{key: "price", label: "Price", kind: price, width: 3, standIn: "0"},
 			{key: "stock", label: "Stock", kind: number, width: 3, standIn: "1"},
 			{key: "per_order", label: "At most per order", kind: number, width: 3, example: "4"},
+			daysField("It is good once on each. None ticked: once in all."),
 		}},
+	entrances,
 	{title: "Questions", list: "questions", add: "Add a question", intro: "What buyers fill in before they pay.",
 		fields: []field{
 			{key: "label", label: "Question", width: 8, standIn: anyName},

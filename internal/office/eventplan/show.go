@@ -16,6 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/accesscode"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 // A Step is what a file does to one event.
@@ -37,6 +39,36 @@ func (s *Step) Apply(ctx context.Context, c *client.Client, opts ...Option) (App
 		err = accesscode.Inherit(ctx, c, applied.EventRef)
 	}
 	return applied, err
+}
+
+// UpdateTogether carries out the steps that change existing dates, in one command: all or none. Dates that are together
+// larger than the largest event need several commands. changed says whether any has succeeded. Step.Apply does the rest.
+func UpdateTogether(ctx context.Context, c *client.Client, steps []Step, opts ...Option) (changed bool, err error) {
+	updates := slices.DeleteFunc(slices.Clone(steps), func(s Step) bool { return s.IsNew() || s.Deletes() || s.Untouched() })
+	if len(updates) < 2 {
+		return false, nil
+	}
+	perCommand := eventspec.DatesMax
+	for i := range updates {
+		spec := &updates[i].File.Spec
+		spec.Status = eventspec.StatusDraft
+		*spec = spec.WithoutRemoved()
+		*spec = spec.AsNew()
+		perCommand = min(perCommand, command.DatesPerPut(spec), command.DatesPerPut(&updates[i].Current.Spec))
+	}
+	for dates := range slices.Chunk(updates, perCommand) {
+		put := &command.PutEvent{ExpectedVersion: dates[0].Current.Version, Spec: dates[0].File.Spec,
+			Confirm: changeOptionsOf(opts).confirm}
+		for _, other := range dates[1:] {
+			put.Dates = append(put.Dates, command.DateUpdate{Event: other.Current.ID, ExpectedVersion: other.Current.Version,
+				Date: put.Spec.DateOf(&other.File.Spec)})
+		}
+		if err := conn.Of(c).Send(ctx, dates[0].Current.EventRef, put); err != nil {
+			return changed, err
+		}
+		changed = true
+	}
+	return changed, nil
 }
 
 // Steps asks the cluster what a file would do to each of its events, and changes nothing. Dates that are over or

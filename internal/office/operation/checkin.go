@@ -9,6 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/client/ticket"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -47,6 +49,8 @@ var VerdictTexts = map[holdfast.Verdict]VerdictText{
 	holdfast.ScanDisputed:   {"Payment disputed", "Send the guest to the box office."},
 	holdfast.ScanCancelled:  {"Event cancelled", ""},
 	holdfast.ScanOnResale:   {"Returned", "The buyer gave this ticket back."},
+	holdfast.ScanWrongDay:   {"Not for today", "Look at the days on the ticket."},
+	holdfast.ScanWrongDoor:  {"Not for this door", "This door takes other tickets or vouchers."},
 	holdfast.ScanInvalid:    {"Not a valid code", "It is not a ticket from this shop."},
 }
 
@@ -167,6 +171,12 @@ func getAttendance(c *Call, _ *organizer.EventRef) (organizer.Attendance, error)
 	a, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Attendance, query.None{})
 	out := organizer.Attendance{Tickets: a.Tickets, Arrived: a.Arrived, Inside: a.Inside, Conflicts: a.Conflicts,
 		Doors: []organizer.DoorCount{}}
+	for i, name := range eventinfo.DayNames(&c.Event.Spec, locale.English) {
+		if i < len(a.Days) { // the days may have changed between the two reads
+			out.Days = append(out.Days, organizer.DayCount{Name: name, Today: i == a.Today, Tickets: a.Days[i].Tickets,
+				Arrived: a.Days[i].Arrived})
+		}
+	}
 	for _, d := range a.Doors {
 		out.Doors = append(out.Doors, organizer.DoorCount(d))
 	}

@@ -54,6 +54,19 @@ func encodeDoorList(list organizer.DoorList, e *view.Event, tickets []holdfast.D
 	slices.SortStableFunc(tickets, func(a, b holdfast.DoorTicket) int { return cmp.Compare(a.Seat, b.Seat) })
 	list.Event = uint32(e.ID)
 	list.Ends = holdfast.WallTime(e.Spec.EndMs())
+	for _, ms := range e.Spec.DayEnds() {
+		list.DayEnds = append(list.DayEnds, holdfast.WallTime(ms))
+	}
+	for _, name := range e.Spec.Entrances {
+		entrance := organizer.Entrance{Name: name}
+		admitted := e.Spec.Admitted(name)
+		for tier := range e.Spec.Tiers {
+			if admitted.Has(holdfast.TierIndex(tier)) {
+				entrance.Tiers = append(entrance.Tiers, tier)
+			}
+		}
+		list.Entrances = append(list.Entrances, entrance)
+	}
 	list.Tickets = make([]organizer.DoorTicket, len(tickets))
 	for i, t := range tickets {
 		list.Tickets[i] = newDoorTicket(e, t)
@@ -67,7 +80,10 @@ func encodeDoorList(list organizer.DoorList, e *view.Event, tickets []holdfast.D
 func newDoorTicket(e *view.Event, t holdfast.DoorTicket) organizer.DoorTicket {
 	out := organizer.DoorTicket{Ticket: t.Ref.String(), Check: t.Ref.Check, Version: t.Ref.Version,
 		PassedOnVersion: t.PassedOnVersion, Voucher: t.Extra, InvoiceOpen: t.InvoiceOpen,
-		Seat: e.Layout.Label(t.Seat)}
+		Seat: e.Layout.Label(t.Seat), Days: slices.Collect(t.Days.All())}
+	if len(e.Spec.Entrances) > 0 {
+		out.Tier = int(t.Tier)
+	}
 	if !t.Extra {
 		out.PriceType = e.Layout.PriceType(t.Type)
 	}
@@ -76,7 +92,8 @@ func newDoorTicket(e *view.Event, t holdfast.DoorTicket) organizer.DoorTicket {
 		out.Since = t.ScannedAt.Truncate(time.Minute).Unix()
 	}
 	if t.Status != holdfast.TicketValid {
-		out.Refusal = t.Verdict(t.Ref, false, t.Extra).String()
+		t.Days = 0
+		out.Refusal = t.Verdict(t.Ref, holdfast.ScanSetting{Vouchers: t.Extra}).String()
 	}
 	return out
 }

@@ -126,18 +126,30 @@ func (p *filePlan) check(version uint32, confirm bool) error {
 
 // apply carries out a plan. If the call has no event, or its date is deleted, it gets the file's first date.
 func (c *Call) apply(p *filePlan, confirm bool) error {
+	partly := func(err error) error {
+		return &holdfast.Error{Kind: holdfast.Unknown, Op: "apply event", Err: err,
+			Message: "only a part of the file is applied: plan and apply it again"}
+	}
+	together, err := eventplan.UpdateTogether(c, c.Client, p.steps, confirmed(confirm)...)
+	changed := together
+	if err != nil && changed {
+		return partly(err)
+	} else if err != nil {
+		return err
+	}
 	first := p.steps[0].Current.EventRef
 	for i, step := range p.steps {
-		if step.Untouched() {
+		isUpdated := together && !step.IsNew() && !step.Deletes() && step.File.Picture == nil
+		if step.Untouched() || isUpdated {
 			continue
 		}
 		applied, err := step.Apply(c, c.Client, append(confirmed(confirm), eventplan.IfVersion(step.Current.Version))...)
-		if err != nil && slices.ContainsFunc(p.steps[:i], func(s eventplan.Step) bool { return s.Changes() }) {
-			return &holdfast.Error{Kind: holdfast.Unknown, Op: "apply event", Err: err,
-				Message: "only the dates before " + step.Next.Name + " are changed: plan and apply the file again"}
+		if err != nil && changed {
+			return partly(err)
 		} else if err != nil {
 			return err
 		}
+		changed = changed || step.Changes()
 		if i == 0 {
 			first = applied.EventRef
 		}

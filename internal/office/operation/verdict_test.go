@@ -19,12 +19,15 @@ type verdictCase struct {
 	Code     map[string]any       `json:"code"`
 	Out      bool                 `json:"out"`
 	Vouchers bool                 `json:"vouchers"`
+	Admits   []int                `json:"admits"`
+	Day      int                  `json:"day"`
 	want     holdfast.Verdict
 }
 
-// verdictCases has every status of a ticket or voucher, inside or not, with every kind of code at every kind of door.
+// verdictCases has every status of a ticket or voucher, inside or not, with every kind of code at every kind of door,
+// on its day and on another.
 func verdictCases() (cases []verdictCase) {
-	spec := eventspec.Spec{Tiers: []eventspec.Tier{{Name: "all"}},
+	spec := eventspec.Spec{Tiers: []eventspec.Tier{{Name: "all"}}, Entrances: []string{"North"},
 		Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 1}}}
 	e := &view.Event{Spec: spec, Layout: spec.FreshLayout()}
 	current := holdfast.TicketRef{Order: 1, Number: 1, Event: 1, Check: 7, Version: 2}
@@ -35,12 +38,18 @@ func verdictCases() (cases []verdictCase) {
 		codes = append(codes, code)
 	}
 	for status := holdfast.TicketValid; !strings.HasPrefix(status.String(), "ticket_status_"); status++ {
-		for bits := range 16 {
+		for bits := range 256 {
 			t := holdfast.DoorTicket{Ref: current, Status: status, PassedOnVersion: 1, Extra: bits&1 != 0,
-				Inside: bits&2 != 0, Door: "North"}
+				Inside: bits&2 != 0, Door: "North", Days: holdfast.DaySet(bits >> 4 & 1), Tier: holdfast.TierIndex(bits >> 5 & 1)}
 			for _, code := range codes {
 				c := verdictCase{Ticket: newDoorTicket(e, t), Out: bits&4 != 0, Vouchers: bits&8 != 0}
-				c.want = t.Verdict(code, c.Out, c.Vouchers)
+				c.Day = bits >> 6 & 1
+				at := holdfast.ScanSetting{Out: c.Out, Vouchers: c.Vouchers, Day: c.Day}
+				if bits&128 != 0 {
+					c.Admits = []int{0}
+					at.Admits = at.Admits.With(0)
+				}
+				c.want = t.Verdict(code, at)
 				if !code.ByHand() {
 					c.Code = map[string]any{"check": code.Check, "version": code.Version, "voucher": t.Extra}
 				}

@@ -56,10 +56,10 @@ func (f Finder) FindGuests(ctx context.Context, text string) iter.Seq2[Guest, er
 			for _, t := range o.Tickets {
 				switch fits := likenessOf(&o, t); {
 				case fits == similar && len(alike) < similarGuestsMax:
-					alike = append(alike, Guest{o.GuestOf(t), o.AtDoor(t)})
+					alike = append(alike, Guest{o.GuestOf(t), o.AtDoor(t, f.Event.Layout.Tier(t.Seat))})
 				case fits == same:
 					found = true
-					if !yield(Guest{o.GuestOf(t), o.AtDoor(t)}, nil) {
+					if !yield(Guest{o.GuestOf(t), o.AtDoor(t, f.Event.Layout.Tier(t.Seat))}, nil) {
 						return
 					}
 				}

@@ -16,6 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
@@ -168,6 +170,10 @@ func rowsOf(e *view.Event, orders iter.Seq2[Order, error], rows func(*Order) [][
 // its own, so that each column of amounts has the same sum as in OrderTable. docs/organizers/reports.md explains the columns.
 func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	ticketColumns := []string{"ticket", "kind", "state", "section", "row", "seat", "tier", "price_type"}
+	var dayColumns []string
+	for _, name := range eventinfo.DayNames(&e.Spec, locale.English) {
+		dayColumns = append(dayColumns, "day: "+name)
+	}
 	rows := rowsOf(e, orders, func(o *Order) (rows [][]any) {
 		for _, t := range o.Tickets {
 			name, _ := e.Layout.SeatName(t.Seat)
@@ -184,7 +190,8 @@ func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 			cells := o.row(e, t.Amounts, o.booked(holdfast.PartTicket, t.Number),
 				ordersummary.TicketName(o.Code, t.Number), kind, t.Status.String(), name.Section, name.Row, name.Number,
 				e.Spec.Tiers[t.Tier].Name, priceType)
-			rows = append(rows, o.appendAnswers(append(cells, o.holderCells(t)...), e, seats))
+			cells = appendDays(append(cells, o.holderCells(t)...), t, len(dayColumns))
+			rows = append(rows, o.appendAnswers(cells, e, seats))
 		}
 		for _, kind := range partsWithoutTicket {
 			var sold holdfast.Amounts
@@ -193,13 +200,29 @@ func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 			}
 			if left := o.booked(kind, 0); cmp.Or(sold, left) != (holdfast.Amounts{}) {
 				cells := o.row(e, sold, left, "", kind.String(), "", "", "", "", "", "")
-				rows = append(rows, o.appendAnswers(append(cells, "", "", ""), e, nil))
+				cells = appendDays(append(cells, "", "", ""), holdfast.Ticket{}, len(dayColumns))
+				rows = append(rows, o.appendAnswers(cells, e, nil))
 			}
 		}
 		return rows
 	})
-	columns := slices.Concat(buyerColumns, ticketColumns, amountColumns, holderColumns, answerColumns(e))
+	columns := slices.Concat(buyerColumns, ticketColumns, amountColumns, holderColumns, dayColumns, answerColumns(e))
 	return sheet.Table{Name: "Tickets", Columns: columns, Rows: rows}
+}
+
+// appendDays says for each day of the event whether the ticket came, or could have.
+func appendDays(cells []any, t holdfast.Ticket, days int) []any {
+	for day := range days {
+		switch {
+		case t.DaysEntered.Has(day):
+			cells = append(cells, "came")
+		case t.Days.Has(day) && t.Status == holdfast.TicketValid:
+			cells = append(cells, "not scanned")
+		default:
+			cells = append(cells, "")
+		}
+	}
+	return cells
 }
 
 var partsWithoutTicket = []holdfast.LedgerPartKind{holdfast.PartOrderFee, holdfast.PartKeptFees, holdfast.PartCredit,

@@ -31,6 +31,7 @@ func NewOverview(s *view.Sales) *organizer.Overview {
 		o.Sections = append(o.Sections, organizer.CountsOf(counts))
 	}
 	addBreakdowns(o, s)
+	addDays(o, e)
 	if s.Queue != nil {
 		o.Queue = newQueue(s)
 	}
@@ -196,4 +197,25 @@ func alerts(s *view.Sales) []organizer.Alert {
 	add(p.UsedReturns, "Returned tickets that have entered", "They are not refunded unless you refund them.")
 	add(p.Disputes, "Payments disputed", "The tickets are suspended. Answer the disputes at the payment provider.")
 	return all
+}
+
+// addDays counts the places of each day.
+func addDays(o *organizer.Overview, e *view.Event) {
+	limits := e.Spec.DayLimits()
+	used := limits.Used(e.Stock)
+	for i, day := range e.Spec.Days {
+		row := organizer.DayPlaces{Name: day.Name, Capacity: int(day.Capacity)}
+		for t, tier := range e.Spec.Tiers {
+			if counts := e.Tiers[t]; !tier.Extra && tier.DaysOf(len(e.Spec.Days)).Has(i) {
+				row.Sold += counts.Sold
+				row.Held += counts.Held + counts.Paying
+				row.Free += counts.Free
+			}
+		}
+		if day.Capacity > 0 {
+			row.Returned = used[i] - row.Sold - row.Held
+			row.Free = row.Capacity - used[i]
+		}
+		o.Days = append(o.Days, row)
+	}
 }

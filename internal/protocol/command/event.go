@@ -19,10 +19,56 @@ type PutEvent struct {
 	Spec            eventspec.Spec `cbor:"2,keyasint"` // as the organizer wrote it
 	// Confirm allows changes that affect people who have tickets.
 	Confirm bool `cbor:"3,keyasint,omitzero" audit:"-"`
+	// Dates are other dates of the event's show that change with it, all or none. They and the event must exist.
+	Dates []DateUpdate `cbor:"4,keyasint,omitempty" audit:"-"`
+}
+
+// DateUpdate is the part of a PutEvent for one other date.
+type DateUpdate struct {
+	Event           holdfast.EventID `cbor:"1,keyasint,omitzero"`
+	ExpectedVersion uint32           `cbor:"2,keyasint,omitzero"`
+	Date            eventspec.Date   `cbor:"3,keyasint"`
+}
+
+// The dates of one PutEvent may together be as large as one event, so that it takes a shard no longer.
+const (
+	PutUnitsMax = holdfast.UnitsPerEventMax
+	PutPartsMax = eventspec.RowsMax
+	PutBytesMax = 8 * holdfast.SpecBytesMax
+)
+
+// DatesPerPut returns how many dates with this description one PutEvent may have, its own included.
+func DatesPerPut(s *eventspec.Spec) int {
+	return max(1, min(eventspec.DatesMax, PutUnitsMax/max(s.Units(), 1), PutPartsMax/max(s.Parts(), 1),
+		PutBytesMax/len(s.Append(nil))))
+}
+
+// ForEachDate returns a command without Dates for each event that c changes. They share memory with c.
+func (c *PutEvent) ForEachDate() []*PutEvent {
+	all := []*PutEvent{{Header: c.Header, ExpectedVersion: c.ExpectedVersion, Spec: c.Spec, Confirm: c.Confirm}}
+	for _, d := range c.Dates {
+		put := &PutEvent{Header: c.Header, ExpectedVersion: d.ExpectedVersion, Spec: c.Spec.OnDate(&d.Date), Confirm: c.Confirm}
+		put.Event = d.Event
+		all = append(all, put)
+	}
+	return all
 }
 
 func (c *PutEvent) Validate() error {
-	return c.Spec.Validate()
+	if len(c.Dates) > 0 && len(c.Dates) >= DatesPerPut(&c.Spec) {
+		return malformed("dates", "one command cannot change %d dates of this size", 1+len(c.Dates))
+	}
+	seen := map[holdfast.EventID]bool{}
+	for _, put := range c.ForEachDate() {
+		if seen[put.Event] {
+			return malformed("dates", "%s stands twice", put.Event)
+		}
+		seen[put.Event] = true
+		if err := put.Spec.Validate(); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // PublishEvent shows a draft to visitors, and starts its schedule.

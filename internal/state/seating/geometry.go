@@ -28,8 +28,9 @@ type geometry struct {
 	allocationCount    int    // includes Public
 	hasExtras          bool
 	accessible         eventspec.Accessible // how wheelchair spaces and companion seats are sold
-	afterAisle         unitSet              // seats with an aisle between them and the seat before
-	wheelchairs        unitSet              // wheelchair spaces
+	days               eventspec.DayLimits
+	afterAisle         unitSet // seats with an aisle between them and the seat before
+	wheelchairs        unitSet // wheelchair spaces
 
 	// removedUnits counts the units that the organizer has removed (see removal.go), by section, tier and the spec's
 	// allocation. Only those fields are set in the map's keys. Removed general-admission places count as public.
@@ -167,6 +168,7 @@ func buildGeometry(spec *eventspec.Spec, growthSteps []eventspec.Growth, soldAs 
 		tierCount:       len(spec.Tiers),
 		allocationCount: 1 + len(spec.Allocations),
 		accessible:      spec.Accessible,
+		days:            spec.DayLimits(),
 	}
 	for i := range spec.Sections {
 		g.isGeneralAdmission = append(g.isGeneralAdmission, spec.Sections[i].General())

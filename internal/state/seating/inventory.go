@@ -26,6 +26,8 @@ type Inventory struct {
 	sums       sums
 	free       freeIndex
 
+	returned []holdfast.SeatIndex // sorted: see SetReturned
+
 	steps int // of the current search: see steps.go
 }
 
@@ -366,6 +368,12 @@ func (inv *Inventory) Check() (problems []string) {
 	for zoneIndex := range counts {
 		if counts[zoneIndex] != inv.zoneCounts[zoneIndex] {
 			report("zone %d: counters %v, recount %v", zoneIndex, inv.zoneCounts[zoneIndex], counts[zoneIndex])
+		}
+	}
+	used := inv.geometry.days.Used(inv.Stock())
+	for day, capacity := range inv.geometry.days.Capacity {
+		if used[day] > int(capacity) {
+			report("day %d is oversold: %d places of %d are in use", day, used[day], capacity)
 		}
 	}
 	if recount := sumsOf(inv.geometry, counts); !inv.sums.equal(&recount) {

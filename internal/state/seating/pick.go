@@ -37,7 +37,7 @@ type Request struct {
 	StepsUsed     int                      // by the command's earlier searches: see StepsMax
 
 	// The next two fields are for wishes: see wish.go.
-	SkippedTiers TierSet                  // tiers whose units are not picked by quantity
+	SkippedTiers holdfast.TierSet         // tiers whose units are not picked by quantity
 	Ordinary     holdfast.AllocationIndex // where the rest of a wheelchair user's party may sit
 
 	onlyOnGeneralSale bool // search only accessible seats that are on general sale
@@ -73,6 +73,9 @@ func (p *Picker) Pick(inv *Inventory, req *Request) holdfast.Outcome {
 	}
 	if outcome == holdfast.OK && inv.geometry.hasExtras {
 		outcome = p.pickExtras(inv, req)
+	}
+	if outcome == holdfast.OK {
+		outcome = inv.CheckDays(p.Units, req.CurrentUnits)
 	}
 	p.StepsUsed = inv.steps
 	if inv.outOfSteps() {
@@ -260,6 +263,11 @@ func (z *zone) matches(sel *command.SeatSelection) bool {
 func (inv *Inventory) pickGeneral(
 	units []holdfast.SeatIndex, a holdfast.AllocationIndex, s holdfast.SectionIndex, count uint32,
 ) []holdfast.SeatIndex {
+	if inv.HasDayLimits() {
+		before := len(units)
+		units = inv.pickReturned(units, a, s, count)
+		count -= uint32(len(units) - before)
+	}
 	from, to := inv.geometry.zonesFor(a, s)
 	inv.steps += lookupSteps
 	for from < to && count > 0 && !inv.outOfSteps() {
@@ -355,7 +363,7 @@ func (r *row) doubledMidpoint() uint32 { return 2*r.first + uint32(r.count) - 1 
 type runTarget struct {
 	allocation      holdfast.AllocationIndex
 	tier            holdfast.TierIndex // the required tier, or AnyTier
-	skippedTiers    TierSet
+	skippedTiers    holdfast.TierSet
 	count           uint32
 	doubledMidpoint uint32 // where the middle of the seats should be: see row.doubledMidpoint
 	noOrphans       bool   // prefer seats that leave no orphan
@@ -443,7 +451,7 @@ func (p *Picker) suggestNear(inv *Inventory, req *Request, u holdfast.SeatIndex)
 	r := g.rowOf(u)
 	if g.isGeneralAdmission[r.section] {
 		p.Alternatives = inv.pickGeneral(p.Alternatives, req.Allocation, r.section, count)
-		if len(p.Alternatives) < int(count) {
+		if len(p.Alternatives) < int(count) || inv.CheckDays(p.Alternatives, nil) != holdfast.OK {
 			inv.resyncFreeBits(p.Alternatives)
 			p.Alternatives = p.Alternatives[:0]
 		}

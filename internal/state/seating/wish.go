@@ -1,7 +1,6 @@
 package seating
 
 import (
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
@@ -17,18 +16,6 @@ import (
 //     the others.
 //
 // Prices are not known here. The caller keeps to a wish's highest price with Request.SkippedTiers.
-
-// TierSet is a set of price tiers. The zero value is empty.
-type TierSet uint64
-
-// Compile-time check: every tier has a bit.
-const _ = uint(64 - eventspec.TiersMax)
-
-// Has reports whether t is in the set.
-func (s TierSet) Has(t holdfast.TierIndex) bool { return s>>t&1 != 0 }
-
-// With returns the set with t added.
-func (s TierSet) With(t holdfast.TierIndex) TierSet { return s | 1<<t }
 
 var everywhere = []holdfast.SectionIndex{holdfast.AnySection}
 
@@ -72,8 +59,14 @@ func (p *Picker) pickStanding(inv *Inventory, req *Request, sel *command.SeatSel
 	inv.steps += lookupSteps
 	for i := from; i < to && !inv.outOfSteps(); i++ {
 		inv.steps++
-		if z := &inv.geometry.zones[i]; z.isGeneralAdmission && !req.SkippedTiers.Has(z.tier) &&
-			p.keepIfAll(inv, inv.pickGeneral(p.Units, req.Allocation, z.section, uint32(sel.Count)), sel.Count) {
+		z := &inv.geometry.zones[i]
+		if !z.isGeneralAdmission || req.SkippedTiers.Has(z.tier) {
+			continue
+		}
+		units := inv.pickGeneral(p.Units, req.Allocation, z.section, uint32(sel.Count))
+		if len(units) > len(p.Units) && inv.CheckDays(units, req.CurrentUnits) != holdfast.OK {
+			inv.treatAsFree(units[len(p.Units):])
+		} else if p.keepIfAll(inv, units, sel.Count) {
 			return true
 		}
 	}

@@ -31,7 +31,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
-	"github.com/holdfast-db/holdfast/internal/web/officehttp"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -46,6 +45,7 @@ type venue struct {
 	event   holdfast.EventRef
 	secrets *clustersecret.Secrets
 	vault   *person.Vault
+	now     func() time.Time // of the frontend
 }
 
 func newVenue(t *testing.T) *venue {
@@ -61,6 +61,7 @@ func newVenue(t *testing.T) *venue {
 	spec.Details.Starts.UnixMs = time.Now().Add(time.Hour).Truncate(30 * time.Minute).UnixMilli()
 	v := &venue{
 		T:       t,
+		now:     time.Now,
 		cluster: testcluster.New(t, testcluster.Config{}),
 		secrets: clustersecret.New(secretfile.Secret{1}),
 	}
@@ -138,6 +139,10 @@ type scanner struct {
 func (v *venue) openScanner(door, host string) *scanner {
 	s := &scanner{}
 	proxy := httputil.NewSingleHostReverseProxy(v.url)
+	proxy.ModifyResponse = func(r *http.Response) error { // the scanner sets its clock by it
+		r.Header.Set("Date", v.now().UTC().Format(http.TimeFormat))
+		return nil
+	}
 	network := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if s.down.Load() {
 			panic(http.ErrAbortHandler)
@@ -151,9 +156,7 @@ func (v *venue) openScanner(door, host string) *scanner {
 		window.setTimeout = (f, ms, ...rest) => later(f, f.name === 'showReady' ? 600000 : ms, ...rest);
 		AbortSignal.timeout = (ms) => timeout(10 * ms);
 	}`)
-	link, err := officehttp.DashboardLink(v.secrets, nil, "", "door@example.org", time.Hour)
-	must(v, err)
-	s.open(link)
+	v.signIn(s.tab, "door@example.org")
 	s.open(doorPages + "/scanner")
 	s.untilText("the list is loaded", "#list-state", "Offline list")
 	s.eval("name the door", fmt.Sprintf(`void(door.value = %q, door.onchange())`, door))

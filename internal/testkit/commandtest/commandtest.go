@@ -29,6 +29,9 @@ func Of(kind command.Kind, seed uint64) command.Command {
 			sale.WithoutFees = false
 			sale.InvoiceOpen = false
 		}
+		if put, ok := c.(*command.PutEvent); ok && len(put.Dates) > 0 { // random dates would not fit the description
+			put.Dates = []command.DateUpdate{{Event: put.Event + 1, ExpectedVersion: put.Dates[0].ExpectedVersion, Date: dateOf(&put.Spec)}}
+		}
 		if !kind.CanHaveKey() && !kind.IsPreparatory() {
 			c.Head().IdempotencyKey = holdfast.IdempotencyKey{}
 		}
@@ -37,6 +40,12 @@ func Of(kind command.Kind, seed uint64) command.Command {
 		}
 	}
 	panic(fmt.Sprintf("commandtest: found no valid %s; add values for its fields to fill: %v", kind, err))
+}
+
+// dateOf returns another date of a show, which repeats all that a date can have of its own.
+func dateOf(s *eventspec.Spec) eventspec.Date {
+	return eventspec.Date{Name: "other", Doors: s.Details.Doors, Starts: s.Details.Starts, Ends: s.Details.Ends,
+		Venue: s.Details.Venue, Allocations: s.Allocations, Tiers: s.Tiers, PriceTypes: s.Prices.Types}
 }
 
 func oneOf[T any](random *rand.Rand, values ...T) T { return values[random.IntN(len(values))] }

@@ -120,6 +120,7 @@ phases:
 extras:
   - {name: Parking, price: 8, stock: 50, per_order: 1}
   - {name: Programme, price: "4.50", stock: 200}
+entrances: [{name: Foyer}, {name: Car park, admits: [Parking]}]
 questions:
   - {name: guest, label: Name on the ticket, per: ticket}
   - {name: heard, label: "How did you hear of us?", type: choice, choices: [Friends, Newspaper, Poster]}

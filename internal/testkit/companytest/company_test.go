@@ -80,8 +80,9 @@ func checkEveryState(t *testing.T, s *Site, owner organizer.Caller) {
 func checkEveryFeature(t *testing.T, s *Site) {
 	e, err := s.Operator.Event(t.Context(), s.Everything.EventRef)
 	s.must(err)
-	// Company.Show has the first two. The others are other ways to write what it has, or have no effect.
-	elsewhere := []string{"Show", "Dates", "DescriptionFile", "Plan", "SkipDefaults", "Notify"}
+	// Company.Show has the first two. Days cannot limit a hall with seats. The others are other ways to write what it has,
+	// or have no effect.
+	elsewhere := []string{"Show", "Dates", "Days", "DescriptionFile", "Plan", "SkipDefaults", "Notify"}
 	for field, value := range reflect.Indirect(reflect.ValueOf(eventfile.Describe(&e.Spec))).Fields() {
 		if field.IsExported() && value.IsZero() && !slices.Contains(elsewhere, field.Name) {
 			t.Errorf("%s does not use %s", e.Name, field.Name)

@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -40,11 +41,13 @@ type Shop struct {
 	URL      string
 	Event    holdfast.EventRef
 	Provider *sandbox.Server
+	Secrets  *clustersecret.Secrets
 
 	tb        testing.TB
 	cluster   *testcluster.Cluster
 	client    *client.Client
 	frontends []*frontend.Server
+	ahead     atomic.Int64 // of the frontends' clock, in nanoseconds
 
 	mu     sync.Mutex // guards paused
 	paused bool
@@ -76,9 +79,11 @@ func New(tb testing.TB, proxy string, spec eventspec.Spec, options ...func(*chec
 
 	var secret secretfile.Secret
 	rand.Read(secret[:])
+	s.Secrets = clustersecret.New(secret)
 	cfg := frontend.Config{
 		Client:   s.client,
-		Secret:   clustersecret.New(secret),
+		Secret:   s.Secrets,
+		Now:      s.Now,
 		Persons:  person.NewVault(person.RandomMasterKeys(), person.StoreOf(s.client)),
 		Payments: s.payments(options),
 	}
@@ -118,6 +123,18 @@ func (s *Shop) serve(cfg frontend.Config) string {
 
 // Client returns a client of the shop's cluster.
 func (s *Shop) Client() *client.Client { return s.client }
+
+// AddDate puts another date of the event's show on sale. It uses the event's waiting room.
+func (s *Shop) AddDate(spec eventspec.Spec) { s.cluster.LoadEvent(spec) }
+
+// Now returns the time of the frontends.
+func (s *Shop) Now() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) }
+
+// SetTime sets the clocks of the cluster and the frontends.
+func (s *Shop) SetTime(to time.Time) {
+	s.ahead.Store(int64(time.Until(to)))
+	s.cluster.SetWall(to)
+}
 
 // Requests returns how many requests for a route, such as "GET /e/{event}", have reached the frontends.
 func (s *Shop) Requests(route string) (count int) {

@@ -45,7 +45,14 @@ func (e *modelEvent) updatePresence(t *modelTicket) {
 	if scans := e.timeline(t, nil); len(scans) > 0 {
 		last = scans[len(scans)-1]
 	}
-	t.Inside = !last.Out
+	t.Days = e.daysOf(t.Seat)
+	t.DaysEntered = 0
+	for _, s := range e.timeline(t, nil) {
+		if day := e.dayAt(holdfast.WallMs(s.At)); t.Days != 0 && day < len(e.spec.DayEnds()) {
+			t.DaysEntered = t.DaysEntered.With(day)
+		}
+	}
+	t.Inside = !last.Out && e.sameVisit(t, holdfast.WallMs(last.At), e.shard.wallMs)
 	t.Door = last.Door
 	t.ScannedAt = last.At
 }
@@ -130,7 +137,7 @@ func (m *model) advanceWallClock(wallMs int64) {
 func (m *model) wasValid(e *modelEvent, s *modelScan) bool {
 	atMs := holdfast.WallMs(s.At)
 	unchanged := []holdfast.Verdict{holdfast.ScanWelcome, holdfast.ScanGoodbye, holdfast.ScanAlreadyIn, holdfast.ScanNotIn,
-		holdfast.ScanVoucher, holdfast.ScanNotVoucher, holdfast.ScanEventOver}
+		holdfast.ScanVoucher, holdfast.ScanNotVoucher, holdfast.ScanEventOver, holdfast.ScanWrongDay, holdfast.ScanWrongDoor}
 	if slices.Contains(unchanged, s.Verdict) || atMs == m.wallMs || e.spec.EndMs() != 0 && atMs >= e.spec.EndMs() {
 		return false
 	}
@@ -200,13 +207,22 @@ func (e *modelEvent) verdict(c *command.Scan, atMs int64) (holdfast.Verdict, *mo
 		return holdfast.ScanUnknown, nil
 	}
 	t := h.order.tickets[code.Number-1]
+	admits := e.admits(c.Door)
+	isOver := e.spec.EndMs() != 0 && atMs >= e.spec.EndMs()
+	isOtherDay := !c.Out && t.Days != 0 && !t.Days.Has(e.dayAt(atMs))
 	switch status := h.statusOf(t); {
 	case hasCode && (code.Check != h.id.Order().Check() || code.Version > t.Version):
 		return holdfast.ScanUnknown, nil
-	case t.Extra && !c.Vouchers:
+	case admits == nil && t.Extra && !c.Vouchers:
 		return holdfast.ScanVoucher, t
-	case !t.Extra && c.Vouchers:
+	case admits == nil && !t.Extra && c.Vouchers:
 		return holdfast.ScanNotVoucher, t
+	case admits != nil && !slices.Contains(admits, e.units[t.Seat].tier) && (!c.Out || t.Extra):
+		return holdfast.ScanWrongDoor, t
+	case isOtherDay && isOver:
+		return holdfast.ScanEventOver, t
+	case isOtherDay:
+		return holdfast.ScanWrongDay, t
 	case hasCode && code.Version < t.PassedOnVersion:
 		return holdfast.ScanPassedOn, t
 	case hasCode && code.Version < t.Version:
@@ -227,7 +243,7 @@ func (e *modelEvent) verdict(c *command.Scan, atMs int64) (holdfast.Verdict, *mo
 		return holdfast.ScanUnpaid, t
 	case c.Out:
 		return holdfast.ScanNotIn, t
-	case e.spec.EndMs() != 0 && atMs >= e.spec.EndMs():
+	case isOver:
 		return holdfast.ScanEventOver, t
 	case t.Inside:
 		return holdfast.ScanAlreadyIn, t
@@ -274,7 +290,9 @@ func (e *modelEvent) scanView(id holdfast.ScanID) *holdfast.Scan {
 	if s.GivenUp {
 		return &v
 	}
-	scans := e.timeline(s.ticket, s)
+	scans := filter(e.timeline(s.ticket, s), func(other *modelScan) bool {
+		return e.sameVisit(s.ticket, holdfast.WallMs(s.At), holdfast.WallMs(other.At))
+	})
 	entered := s.counts() && !s.Out
 	at := slices.Index(scans, s)
 	switch {

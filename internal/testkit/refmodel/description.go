@@ -77,11 +77,32 @@ func (m *model) isUnused(e *modelEvent) bool {
 
 func (m *model) putEvent(e *modelEvent, c *command.PutEvent) holdfast.Outcome {
 	switch {
-	case e == nil:
+	case e == nil && len(c.Dates) == 0:
 		return m.createEvent(c)
-	case e.isDeleted():
+	case e == nil, e.isDeleted():
 		return holdfast.EventUnknown
 	}
+	for _, date := range c.Dates {
+		if !slices.Contains(e.otherDates(), m.events[date.Event]) {
+			return holdfast.EventUnknown
+		}
+	}
+	var changes []func()
+	for _, put := range c.ForEachDate() {
+		change, outcome := m.planUpdate(m.events[put.Event], put)
+		if outcome != holdfast.OK {
+			return outcome
+		}
+		changes = append(changes, change)
+	}
+	for _, change := range changes {
+		change()
+	}
+	return holdfast.OK
+}
+
+// planUpdate returns the change that a command without Dates makes, or why it is refused.
+func (m *model) planUpdate(e *modelEvent, c *command.PutEvent) (change func(), _ holdfast.Outcome) {
 	anew := m.isUnused(e) && len(e.spec.Removed) == 0
 	next := c.Spec.Clone()
 	valid := len(next.Removed) == 0
@@ -94,27 +115,28 @@ func (m *model) putEvent(e *modelEvent, c *command.PutEvent) holdfast.Outcome {
 	codes, lostCodes := e.codesAfter(&next, anew)
 	switch {
 	case valid && eventspec.Equal(next, e.spec):
-		return holdfast.OK
+		return func() {}, holdfast.OK
 	case c.ExpectedVersion != e.version:
-		return holdfast.EventChanged
+		return nil, holdfast.EventChanged
 	case !valid,
 		next.ShowName() != e.spec.ShowName(),
 		m.conflicts(e, &next),
 		!anew && e.seatsConflict(&next),
 		lostCodes && e.spec.Status != eventspec.StatusDraft:
-		return holdfast.EventConflict
+		return nil, holdfast.EventConflict
 	}
 	notices, needsConfirmation := e.impactOf(&next)
 	if needsConfirmation && !c.Confirm {
-		return holdfast.ConfirmationRequired
+		return nil, holdfast.ConfirmationRequired
 	}
-	e.codes = codes
-	e.allocated = allocated
-	e.watchersReload = true
-	e.changeSeats(next, anew, toBlock)
-	e.tellBuyers(notices...)
-	m.specChanged(e)
-	return holdfast.OK
+	return func() {
+		e.codes = codes
+		e.allocated = allocated
+		e.watchersReload = true
+		e.changeSeats(next, anew, toBlock)
+		e.tellBuyers(notices...)
+		m.specChanged(e)
+	}, holdfast.OK
 }
 
 // merged returns the written description with all sections, rows, tiers and price types at their stored places.
@@ -122,6 +144,8 @@ func merged(stored, written eventspec.Spec) eventspec.Spec {
 	next := written.Clone()
 	for _, t := range stored.Tiers[min(len(next.Tiers), len(stored.Tiers)):] {
 		t.Removed = !t.Extra
+		t.Days = 0
+		t.Entrances = 0
 		next.Tiers = append(next.Tiers, t)
 		for k := 1; k < len(next.Prices.Types); k++ {
 			next.Prices.Types[k].TierMinor = append(next.Prices.Types[k].TierMinor, t.PriceMinor)
@@ -199,7 +223,7 @@ func (m *model) conflicts(e *modelEvent, next *eventspec.Spec) bool {
 	return next.Name != old.Name || next.Organization != old.Organization || next.Validate() != nil ||
 		old.Details.Starts.IsSet() && next.Details.Starts != old.Details.Starts &&
 			len(e.orders)+len(e.postponements) > 0 ||
-		!m.keepsDrawRules(e, next) || paid && (is.Mode != was.Mode || is.Account != was.Account) ||
+		e.oversells(next) || !m.keepsDrawRules(e, next) || paid && (is.Mode != was.Mode || is.Account != was.Account) ||
 		len(e.orders) > 0 && (is.Mode == 0) != (was.Mode == 0)
 }
 

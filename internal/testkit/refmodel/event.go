@@ -14,6 +14,7 @@ import (
 type modelEvent struct {
 	id             holdfast.EventID
 	firstDate      holdfast.EventID // of its show; 0 if it is the first itself
+	season         holdfast.EventID // the same for dates that have been on sale together
 	shard          *model           // where it is or, during a move, where it last was
 	parcel         *parcel          // of its latest move
 	spec           eventspec.Spec
@@ -92,6 +93,7 @@ func (m *model) createEvent(c *command.PutEvent) holdfast.Outcome {
 	}
 	m.addEvent(e)
 	e.setSpec(c.Spec)
+	e.season = seasonOf(e)
 	e.spec.Postponed = (eventspec.Postponement{})
 	if e.spec.Status != eventspec.StatusUnset {
 		e.spec.Status = eventspec.StatusDraft
@@ -114,6 +116,7 @@ func (m *model) specChanged(e *modelEvent) {
 	m.updateAllocations(e)
 	e.mayHaveOffers()
 	m.applySchedule(e)
+	m.updateTurnClocks(e)
 }
 
 func (m *model) putPicture(e *modelEvent, c *command.PutPicture) holdfast.Outcome {

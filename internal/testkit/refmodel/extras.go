@@ -41,7 +41,7 @@ func (e *modelEvent) pickAll(req seatRequest, extras []command.SeatSelection) mo
 		}
 	}
 	for _, selection := range extras {
-		for u := range holdfast.SeatIndex(len(e.units)) {
+		for _, u := range e.placesInOrder() {
 			if selection.Count > 0 && e.units[u].section == int(selection.Section) && e.freeFor(req, nil)(u) {
 				got.units = append(got.units, u)
 				selection.Count = selection.Count - 1
@@ -50,6 +50,9 @@ func (e *modelEvent) pickAll(req seatRequest, extras []command.SeatSelection) mo
 		if selection.Count > 0 {
 			return modelPick{outcome: holdfast.ExtraUnavailable}
 		}
+	}
+	if outcome := e.checkDays(got.units, req.ownSeats); outcome != holdfast.OK {
+		return modelPick{outcome: outcome}
 	}
 	return got
 }

@@ -198,7 +198,7 @@ func drawBuyer(t *dice) holdfast.BuyerID { return one(t, "buyer", people...) }
 func (d *driver) visitorOf(t *dice, e *modelEvent) holdfast.BuyerID {
 	var admitted []holdfast.BuyerID
 	for _, buyer := range people {
-		if e.queue != nil && e.queue.visitors[buyer] != nil && e.queue.visitors[buyer].state == holdfast.EntryAdmitted {
+		if e.shard.events[e.id] == e && e.room().queue != nil && e.hasTurn(buyer) {
 			admitted = append(admitted, buyer)
 		}
 	}

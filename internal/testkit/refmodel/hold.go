@@ -87,6 +87,8 @@ func (m *model) hold(e *modelEvent, c *command.Hold) holdfast.Outcome {
 		return holdfast.SelectionInvalid
 	case count > int(e.rules().SeatsPerHold):
 		return holdfast.HoldTooLarge
+	case m.holdsOnAnotherDate(e, c.Buyer):
+		return holdfast.BuyerHasHold
 	}
 	if o := m.checkBuyer(e, c.Buyer, count); o != holdfast.OK {
 		return o
@@ -94,6 +96,10 @@ func (m *model) hold(e *modelEvent, c *command.Hold) holdfast.Outcome {
 	h, o := m.choose(e.newHold(holdfast.HoldID(c.ID), c.Buyer), c.Allocation, code, c.Selections)
 	if o == holdfast.OK {
 		m.addHold(h, m.clock.Add(ms(e.rules().HoldTTLMs)))
+	}
+	if room := e.room(); o == holdfast.OK && room != e {
+		room.queue.visitors[c.Buyer].away = true
+		room.queue.changed = true
 	}
 	return o
 }

@@ -100,6 +100,7 @@ func (m *model) beginEntry(index uint64, stepMicros uint32, wallMs int64) {
 	m.clock += holdfast.Clock(
 		min(time.Duration(stepMicros)*time.Microsecond, holdfast.ClockDeltaMax) / time.Microsecond)
 	m.advanceWallClock(wallMs)
+	m.updateDays()
 	m.expireHolds()
 	m.expireSessions()
 	for _, e := range m.arrived {
@@ -169,6 +170,7 @@ func (m *model) decide(c command.Command) (r command.Result) {
 		r.Outcome = m.execute(c)
 		r.Effect = m.newEffect
 		// Defer the offers to the waitlist, because the command's result must show the state before those offers.
+		defer m.updateDays()
 		defer m.offerWaitlists()
 		defer m.refundResalesOfShow(e)
 		if r.Outcome == holdfast.CommandReused { // the id of an offer or a transfer is in use

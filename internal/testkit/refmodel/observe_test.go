@@ -118,6 +118,14 @@ func (d *driver) observeEvent(t *dice, m *fsm.Machine, stateView *fsm.StateView,
 		got.Allocations = nil
 		want.Allocations = nil
 	}
+	if dates := e.room().roomDates(); len(dates) > 1 || dates[0] != e {
+		for _, date := range dates {
+			want.QueueDates = append(want.QueueDates, date.id)
+		}
+	}
+	if e.limitsDays() {
+		observeDays(t, e, &got, &want)
+	}
 	must(t, "event", got, want)
 	must(t, "revision", revision, e.revision)
 	must(t, "seats", states, e.states())
@@ -339,7 +347,7 @@ func (d *driver) observeQueue(t *dice, m *fsm.Machine, e *modelEvent) {
 		if ok != (v != nil || d.model.usesWaitlist(e, p.Key.Buyer())) ||
 			v != nil &&
 				(visitor.State != entry.State || visitor.Units != int(d.model.ticketCount(e, p.Key.Buyer())) || visitor.Waitlisted != (e.waitlistRank(p.Key.Buyer()) >= 0) ||
-					len(visitor.Holds) != len(d.model.unsoldHolds(e, p.Key.Buyer()))) {
+					!v.away && len(visitor.Holds) != len(d.model.unsoldHolds(e, p.Key.Buyer()))) {
 			t.Fatalf("the visitor of queue entry %d of %s: %t, %+v", p.QueueNumber, e.id, ok, visitor)
 		}
 	}

@@ -306,6 +306,6 @@ func (e *modelEvent) areSeats(units []holdfast.SeatIndex) bool {
 
 func (e *modelEvent) takenDestinations(c *command.ReseatOrder) []holdfast.SeatIndex {
 	return filter(c.To, func(u holdfast.SeatIndex) bool {
-		return e.units[u].state != holdfast.Free && !slices.Contains(c.From, u)
+		return (e.units[u].state != holdfast.Free || e.checkDays(c.To, c.From) != holdfast.OK) && !slices.Contains(c.From, u)
 	})
 }

@@ -323,8 +323,11 @@ func (m *model) deleteOldRecords(e *modelEvent) {
 	}
 }
 
-// deletesVisitors reports whether the sale of an event with a queue has been closed for good for a day.
+// deletesVisitors reports whether the sale of an event with a queue has been closed for a day, and is closed for good on
+// all dates of its season.
 func (m *model) deletesVisitors(e *modelEvent) bool {
-	return e.sale == holdfast.SaleClosed && (!e.over || e.saleAtEnd == holdfast.SaleClosed) &&
-		e.queue.closedMs+dayMs <= m.wallMs
+	maySell := func(date *modelEvent) bool {
+		return date.season == e.season && (date.sale != holdfast.SaleClosed || date.over && date.saleAtEnd != holdfast.SaleClosed)
+	}
+	return !slices.ContainsFunc(m.datesOf(e), maySell) && e.queue.closedMs+dayMs <= m.wallMs
 }

@@ -105,7 +105,8 @@ func sameDrawRules(a, b *eventspec.QueueRules) bool {
 func (m *model) keepsDrawRules(e *modelEvent, spec *eventspec.Spec) bool {
 	next := queueOf(spec, e.phase)
 	before := e.queueSpec()
-	return e.queue == nil || sameDrawRules(&next, &before)
+	isInQueue := e.queue != nil || e.room() != e && e.spec.Status != eventspec.StatusDraft
+	return !isInQueue || sameDrawRules(&next, &before)
 }
 
 func (e *modelEvent) saleRefusal() holdfast.Outcome {
@@ -160,13 +161,16 @@ func (m *model) changePhase(e *modelEvent) {
 	if changed {
 		if next != e.phase && e.queue != nil { // those on the waitlist who can be told by mail stay, at its front
 			m.dropWaiters(e, func(w *modelWaiter) bool { return !w.byMail() })
-			for _, w := range e.waitlist {
+			e.queue = nil
+		}
+		for _, w := range e.waitlist {
+			if next != e.phase {
 				w.position = 0
 			}
-			e.queue = nil
 		}
 		e.phase = next
 		m.updateAllocations(e)
+		m.updateTurnClocks(e)
 		e.mayHaveOffers()
 	}
 	switch open := m.inPhase(e); {

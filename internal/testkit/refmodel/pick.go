@@ -197,7 +197,7 @@ func (e *modelEvent) pickAny(
 	free := e.freeFor(req, chosen)
 	switch selection.Kind {
 	case command.SelectGeneral:
-		for u := range holdfast.SeatIndex(len(e.units)) {
+		for _, u := range e.placesInOrder() {
 			if len(units) < int(selection.Count) && e.fits(req, selection, u) && free(u) {
 				units = append(units, u)
 			}
@@ -385,15 +385,8 @@ func (e *modelEvent) nearbyAlternative(req seatRequest, missed holdfast.SeatInde
 	named := req.namedSeats()
 	at := e.units[missed]
 	if e.isGeneralAdmission(missed) {
-		return e.pickAny(
-			req,
-			command.SeatSelection{
-				Kind:    command.SelectGeneral,
-				Section: holdfast.SectionIndex(at.section),
-				Count:   uint8(len(named)),
-			},
-			nil,
-		)
+		places := command.SeatSelection{Kind: command.SelectGeneral, Section: holdfast.SectionIndex(at.section), Count: uint8(len(named))}
+		return e.pickPlaces(req, places)
 	}
 	row := e.row(at.section, at.row)
 	var here []holdfast.SeatIndex
@@ -420,4 +413,12 @@ func (e *modelEvent) nearbyAlternative(req seatRequest, missed holdfast.SeatInde
 		return cmp.Or(cmp.Compare(distance(x), distance(y)), cmp.Compare(e.units[x[0]].row, e.units[y[0]].row))
 	})
 	return e.bestRun(req, nearest, len(named), nearest[0]+nearest[len(nearest)-1], nil)
+}
+
+// pickPlaces is pickAny for places without numbers, if their days have room.
+func (e *modelEvent) pickPlaces(req seatRequest, places command.SeatSelection) []holdfast.SeatIndex {
+	if units := e.pickAny(req, places, nil); e.checkDays(units, req.ownSeats) == holdfast.OK {
+		return units
+	}
+	return nil
 }

@@ -240,7 +240,9 @@ func (d *driver) keepSelling(t *dice, e *modelEvent) {
 	add(e.sale == holdfast.SaleDraft || e.sale == holdfast.SalePaused, func(h command.Header) command.Command {
 		return &command.SetSale{Header: h, State: holdfast.SaleOpen}
 	})
-	if q := e.queue; e.queueSpec().Enabled && e.sale != holdfast.SaleClosed && (q == nil || d.model.browsing(e) < 2) {
+	if room := e.room(); room != e {
+		d.keepSelling(t, room)
+	} else if q := e.queue; e.queueSpec().Enabled && e.roomSale() != holdfast.SaleClosed && (q == nil || d.model.browsing(e) < 2) {
 		add(q == nil, func(h command.Header) command.Command { return d.openQueue(t, h, e) })
 		for range 2 {
 			add(q == nil || q.issued < 12, func(h command.Header) command.Command { return d.joinBatch(t, h, e) })
@@ -281,6 +283,10 @@ func (d *driver) simpleHold(t *dice, e *modelEvent) *command.Hold {
 			Section: one(t, "extra", extras...),
 			Count:   1,
 		})
+	}
+	if e.limitsDays() {
+		c.Selections[0] = command.SeatSelection{Kind: command.SelectGeneral, Count: c.Selections[0].Count,
+			Section: between[holdfast.SectionIndex](t, "kind", 0, festivalKinds-1)}
 	}
 	return c
 }

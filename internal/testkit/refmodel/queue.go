@@ -90,6 +90,7 @@ type modelVisitor struct {
 	state                    holdfast.QueueEntryState
 	position                 holdfast.QueuePosition
 	missedTurns              int
+	away                     bool // the session is in use for a hold on another date
 	sessionEnd, idleDeadline holdfast.Clock
 }
 
@@ -126,6 +127,13 @@ func (m *model) openQueue(e *modelEvent, c *command.OpenQueue) holdfast.Outcome 
 		return holdfast.EventClosed
 	case !e.queueSpec().Enabled:
 		return holdfast.QueueNotOpen
+	case e.room() != e:
+		e.publishDraft()
+		e.revision++
+		e.mayHaveOffers()
+		m.applySchedule(e)
+		m.updateTurnClocks(e)
+		return holdfast.OK
 	case e.queue != nil && e.queue.secret == c.Secret:
 		return holdfast.OK
 	case e.queue != nil:
@@ -152,7 +160,7 @@ func (m *model) openQueue(e *modelEvent, c *command.OpenQueue) holdfast.Outcome 
 func (e *modelEvent) checkQueueOpen() holdfast.Outcome {
 	q := e.queue
 	switch {
-	case e.sale == holdfast.SaleClosed:
+	case e.roomSale() == holdfast.SaleClosed:
 		return holdfast.EventClosed
 	case q == nil || q.state == holdfast.QueueUnopened:
 		return holdfast.QueueNotOpen
@@ -257,7 +265,7 @@ func (m *model) changeSale(e *modelEvent, to holdfast.SaleState) {
 			e.queue.closedMs = m.wallMs
 		}
 	}
-	m.updateTurnClock(e)
+	m.updateTurnClocks(e)
 	e.mayHaveOffers()
 	e.revision++
 }
@@ -269,7 +277,7 @@ func (m *model) updateTurnClock(e *modelEvent) {
 	if q == nil {
 		return
 	}
-	stop := q.paused || e.sale != holdfast.SaleOpen || m.suspended
+	stop := q.paused || e.roomSale() != holdfast.SaleOpen || m.suspended
 	if stop && !q.turnClockStopped {
 		q.turnClockStopped = true
 		q.stoppedAt = m.clock
@@ -298,6 +306,7 @@ func (q *modelQueue) chain(event holdfast.EventID) draw.Hash {
 }
 
 func (m *model) draw(e *modelEvent, c *command.Draw) holdfast.Outcome {
+	e = e.room()
 	q := e.queue
 	if o := e.checkQueueOpen(); o != holdfast.OK {
 		return o
@@ -347,6 +356,7 @@ func (m *model) draw(e *modelEvent, c *command.Draw) holdfast.Outcome {
 }
 
 func (m *model) setQueue(e *modelEvent, c *command.SetQueue) holdfast.Outcome {
+	e = e.room()
 	q := e.queue
 	freeze := c.Change == holdfast.QueueFreeze
 	switch {
@@ -379,7 +389,9 @@ func (m *model) setQueue(e *modelEvent, c *command.SetQueue) holdfast.Outcome {
 		}
 	case holdfast.QueueClose:
 		q.state = holdfast.QueueOver
-		e.mayHaveOffers()
+		for _, date := range e.roomDates() {
+			date.mayHaveOffers()
+		}
 	}
 	m.updateTurnClock(e)
 	return holdfast.OK
@@ -389,7 +401,7 @@ func (m *model) setQueue(e *modelEvent, c *command.SetQueue) holdfast.Outcome {
 // refusing.
 func (e *modelEvent) checkQueueDrawn() holdfast.Outcome {
 	switch q := e.queue; {
-	case e.sale == holdfast.SaleClosed:
+	case e.roomSale() == holdfast.SaleClosed:
 		return holdfast.EventClosed
 	case q == nil || q.state == holdfast.QueueUnopened:
 		return holdfast.QueueNotOpen

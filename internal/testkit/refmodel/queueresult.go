@@ -47,6 +47,9 @@ func (m *model) fillQueue(e *modelEvent, c command.Command, r *command.Result) {
 		addEvent()
 	case *command.Draw:
 		addEvent()
+		if e != nil {
+			e = e.room()
+		}
 		if r.Outcome == holdfast.BeaconPending && e != nil && e.queue != nil && e.queue.state == holdfast.QueueFrozen {
 			rules := e.queueRules()
 			at := rules.Beacon.RoundTimeMs(max(rules.Beacon.Round, rules.Beacon.RoundAfter(e.queue.frozenMs))) + int64(
@@ -121,6 +124,9 @@ func (m *model) entryView(e *modelEvent, p *command.Proof) modelEntry {
 		switch {
 		case (v.state == holdfast.EntryAdmitted || v.state == holdfast.EntryOffered) && len(unsold) > 0:
 			out.Until = unsold[len(unsold)-1].deadline
+		case v.away:
+			elsewhere := m.holdsElsewhere(e, p.Key.Buyer())
+			out.Until = elsewhere[len(elsewhere)-1].deadline
 		case v.state == holdfast.EntryAdmitted:
 			out.Until = min(v.sessionEnd, v.idleDeadline)
 		case !q.drawn:

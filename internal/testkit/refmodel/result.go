@@ -45,7 +45,7 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 			}
 		}
 	case *command.ReseatOrder:
-		if r.Outcome == holdfast.SeatTaken && e != nil && e.areSeats(c.To) {
+		if r.Outcome == holdfast.SeatTaken && e != nil && e.areSeats(c.From) && e.areSeats(c.To) {
 			r.Unavailable = e.takenDestinations(c)
 		}
 	case *command.Scan:

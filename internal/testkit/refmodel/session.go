@@ -24,7 +24,7 @@ func (m *model) startSession(e *modelEvent, c *command.StartSession) holdfast.Ou
 	v := q.visitors[buyer]
 	switch {
 	case proven && v != nil && v.state == holdfast.EntryAdmitted:
-		v.idleDeadline = max(v.idleDeadline, m.clock.Add(ms(e.queueRules().IdleMs)))
+		m.requireSession(e, buyer)
 		return holdfast.OK
 	case q.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
@@ -68,16 +68,16 @@ func (m *model) startSession(e *modelEvent, c *command.StartSession) holdfast.Ou
 
 // hasTurn reports whether the queue allows a buyer to choose seats.
 func (e *modelEvent) hasTurn(buyer holdfast.BuyerID) bool {
-	q := e.queue
+	q := e.room().queue
 	return !e.queueSpec().Enabled ||
 		q != nil && q.visitors[buyer] != nil && q.visitors[buyer].state == holdfast.EntryAdmitted
 }
 
 // requireSession is like hasTurn, but also resets the session's idle timeout.
 func (m *model) requireSession(e *modelEvent, buyer holdfast.BuyerID) bool {
-	if e.hasTurn(buyer) && e.queue != nil {
-		v := e.queue.visitors[buyer]
-		v.idleDeadline = max(v.idleDeadline, m.clock.Add(ms(e.queueRules().IdleMs)))
+	if room := e.room(); e.hasTurn(buyer) && room.queue != nil {
+		v := room.queue.visitors[buyer]
+		v.idleDeadline = max(v.idleDeadline, m.clock.Add(ms(room.queueRules().IdleMs)))
 	}
 	return e.hasTurn(buyer)
 }
@@ -97,7 +97,7 @@ func (q *modelQueue) count(state holdfast.QueueEntryState) (n uint32) {
 // browsing returns the number of visitors who have a shopping session but hold no seats.
 func (m *model) browsing(e *modelEvent) (n uint32) {
 	for buyer, v := range e.queue.visitors {
-		if v.state == holdfast.EntryAdmitted && len(m.unsoldHolds(e, buyer)) == 0 {
+		if v.state == holdfast.EntryAdmitted && !v.away && len(m.unsoldHolds(e, buyer)) == 0 {
 			n++
 		}
 	}
@@ -176,6 +176,7 @@ func (m *model) closeSession(e *modelEvent, v *modelVisitor) {
 	} else {
 		q.sessionMeanMs += (int64(took) - q.sessionMeanMs) / 16
 	}
+	v.away = false
 	v.sessionEnd = 0
 	v.idleDeadline = 0
 }
@@ -187,14 +188,26 @@ func updateAverage(average *int64, numerator, denominator int64) {
 
 // holdEnded updates the queue entry of a buyer whose hold ended.
 func (m *model) holdEnded(h *modelHold, endReason holdfast.Outcome) {
-	e := h.event
+	m.holdEndedIn(h.event, h, endReason)
+	for _, room := range h.roomsAwayWith() {
+		if endReason != holdfast.HoldExpired && m.holdsElsewhere(room, h.buyer) == nil {
+			v := room.queue.visitors[h.buyer]
+			v.away = false
+			v.idleDeadline = m.clock.Add(ms(room.queueRules().IdleMs))
+			room.queue.changed = true
+		}
+		m.holdEndedIn(room, h, endReason)
+	}
+}
+
+func (m *model) holdEndedIn(e *modelEvent, h *modelHold, endReason holdfast.Outcome) {
 	if e.queue == nil || e.queue.visitors[h.buyer] == nil {
 		return
 	}
 	v := e.queue.visitors[h.buyer]
 	e.queue.totals.Payments += uint64(h.attempt)
 	updateAverage(&e.queue.payRate, 0, 1)
-	noOtherHold := len(m.unsoldHolds(e, h.buyer)) == 0
+	noOtherHold := !v.away && len(m.unsoldHolds(e, h.buyer)) == 0
 	switch {
 	case v.state == holdfast.EntryOffered && h.isOffer():
 		e.queue.moveToBack(v)
@@ -210,15 +223,21 @@ func (m *model) holdEnded(h *modelHold, endReason holdfast.Outcome) {
 
 // holdSold updates the queue entry of a buyer who has completed a purchase.
 func (m *model) holdSold(h *modelHold) {
-	e := h.event
-	m.removeFromWaitlist(e, h.buyer)
+	m.removeFromWaitlist(h.event, h.buyer)
+	m.holdSoldIn(h.event, h)
+	for _, room := range h.roomsAwayWith() {
+		m.holdSoldIn(room, h)
+	}
+}
+
+func (m *model) holdSoldIn(e *modelEvent, h *modelHold) {
 	if e.queue == nil || e.queue.visitors[h.buyer] == nil {
 		return
 	}
 	v := e.queue.visitors[h.buyer]
 	e.queue.totals.Payments += uint64(max(h.attempt, 1))
 	updateAverage(&e.queue.payRate, 1, 1)
-	updateAverage(&e.queue.unitsPerOrder, int64(len(e.withoutExtras(h.units))), 1)
+	updateAverage(&e.queue.unitsPerOrder, int64(len(h.event.withoutExtras(h.units))), 1)
 	if v.state == holdfast.EntryAdmitted {
 		m.closeSession(e, v)
 	}
@@ -239,7 +258,7 @@ func (m *model) expireSessions() {
 			continue
 		}
 		for buyer, v := range e.queue.visitors {
-			if v.state != holdfast.EntryAdmitted || len(m.unsoldHolds(e, buyer)) > 0 ||
+			if v.state != holdfast.EntryAdmitted || v.away || len(m.unsoldHolds(e, buyer)) > 0 ||
 				min(v.sessionEnd, v.idleDeadline) > m.clock {
 				continue
 			}
@@ -264,8 +283,8 @@ func (m *model) expireSessions() {
 func (m *model) advanceQueue(e *modelEvent, c *command.AdvanceQueue) holdfast.Outcome {
 	q := e.queue
 	switch {
-	case e.sale != holdfast.SaleOpen:
-		return e.saleRefusal()
+	case e.roomSale() != holdfast.SaleOpen:
+		return e.sellingDates()[0].saleRefusal()
 	case m.suspended:
 		return holdfast.EventPaused
 	case q == nil || q.state == holdfast.QueueUnopened:
@@ -312,7 +331,9 @@ func (m *model) advanceQueue(e *modelEvent, c *command.AdvanceQueue) holdfast.Ou
 		})
 	}
 	q.calledUpTo += holdfast.QueuePosition(n)
-	e.mayHaveOffers()
+	for _, date := range e.roomDates() {
+		date.mayHaveOffers()
+	}
 	q.changed = true
 	return holdfast.OK
 }
@@ -337,11 +358,10 @@ func (m *model) recentlyCalled(e *modelEvent) (n uint32) {
 // free seats.
 func (m *model) countCallable(e *modelEvent, c *command.AdvanceQueue) (uint32, holdfast.LimitedBy) {
 	q := e.queue
-	var public [holdfast.SeatStateCount]uint32
+	public := e.roomStock()
 	all := int64(0)
-	for _, u := range e.unitsWhere(e.onSale) {
-		public[e.units[u].state]++
-		all++
+	for _, n := range public {
+		all += int64(n)
 	}
 	free := int64(public[holdfast.Free])
 	sessions := int64(q.count(holdfast.EntryAdmitted))
@@ -392,7 +412,7 @@ func (m *model) leaveQueue(e *modelEvent, c *command.LeaveQueue) holdfast.Outcom
 		return holdfast.OK
 	case v != nil && v.state == holdfast.EntryFinished:
 		return holdfast.QueueEntryUsed
-	case len(m.unsoldHolds(e, c.Key.Buyer())) > 0:
+	case len(m.unsoldHolds(e, c.Key.Buyer())) > 0, v != nil && v.away:
 		return holdfast.BuyerHasHold
 	case v == nil && m.deletesVisitors(e):
 		return holdfast.OK

@@ -1,6 +1,7 @@
 package refmodel
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -91,7 +92,7 @@ func (s *transcript) parse(line string, below []string) (label string, c command
 		c = s.sell(h, args)
 	case "put":
 		need(1)
-		c = &command.PutEvent{Header: h, ExpectedVersion: uint32(number(s.t, args[0])), Spec: s.spec(below)}
+		c = &command.PutEvent{Header: h, ExpectedVersion: uint32(number(s.t, args[0])), Spec: s.spec(h.Event, below)}
 	case "open":
 		c = &command.SetSale{Header: h, State: holdfast.SaleOpen}
 	case "pause":
@@ -296,8 +297,11 @@ func sectionNamed(spec *eventspec.Spec, name string) holdfast.SectionIndex {
 //	accessible ..wcc release=section per-order=1    wheelchair spaces and companion seats of the last row
 //	phase members opens=10s closes=20s codes on=public,members per-order=2 per-person=4 waiting-room=5s
 //	rules ttl=5s pay=10s extension=2s cool-down=3s per-hold=4 per-buyer=6 no-orphans many-holds skip-cool-down
-func (s *transcript) spec(lines []string) eventspec.Spec {
+func (s *transcript) spec(event holdfast.EventID, lines []string) eventspec.Spec {
 	spec := eventspec.Spec{Name: "gala", Currency: "eur"}
+	if event != 1 { // with one name they would be dates of a show
+		spec.Name = fmt.Sprint("gala-", uint64(event))
+	}
 	for _, line := range lines {
 		words := strings.Fields(line)
 		verb := words[0]

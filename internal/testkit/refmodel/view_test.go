@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/seating"
 )
 
 // This file uses the reference model to compute what the real state machine's queries must return.
@@ -86,11 +87,12 @@ func (m *model) called(e *modelEvent) (n uint32) {
 
 // queueView returns what the real state machine should report about the event's queue.
 func (m *model) queueView(e *modelEvent) holdfast.Queue {
+	e = e.room()
 	rules := e.queueRules()
 	q := e.queue
 	v := holdfast.Queue{Event: e.ref(), Rate: rules.RatePerSecond}
 	v.Ceiling = rules.Ceiling
-	v.Units = e.counts(e.onSale)
+	v.Units = seating.Counts(e.roomStock()).Public()
 	if q == nil {
 		return v
 	}

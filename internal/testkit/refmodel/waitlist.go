@@ -83,9 +83,9 @@ func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Ou
 		e.waitlist[rank] = w
 		return holdfast.OK
 	}
-	if q := e.queue; q != nil {
+	if q := e.room().queue; q != nil {
 		w.position = q.tail
-		q.changed = true
+		q.changed = q.changed || e.queue != nil
 		if q.visitors[w.buyer] != nil {
 			w.position = q.visitors[w.buyer].position
 		}
@@ -98,21 +98,23 @@ func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Ou
 // checkTurnForWaitlist returns why the sale or the queue keeps a buyer from joining the waitlist, or 0.
 func (m *model) checkTurnForWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Outcome {
 	unsold := func(u holdfast.SeatIndex) bool {
-		return e.onSale(u) && e.units[u].state != holdfast.Sold && e.units[u].state != holdfast.Blocked
+		return e.units[u].state != holdfast.Sold && e.units[u].state != holdfast.Blocked
 	}
-	q := e.queue
+	room := e.room()
+	q := room.queue
 	switch {
 	case e.sale != holdfast.SaleOpen:
 		return e.saleRefusal()
 	case c.WithoutEntry && !e.queueSpec().Enabled:
-	case e.checkQueueDrawn() != holdfast.OK:
-		return e.checkQueueDrawn()
+	case room.checkQueueDrawn() != holdfast.OK:
+		return room.checkQueueDrawn()
 	case !c.WithoutEntry && !m.validProof(e, &c.Proof):
 		return holdfast.QueueProofInvalid
-	case c.WithoutEntry && q.state != holdfast.QueueOver && q.calledUpTo < q.tail && len(e.unitsWhere(unsold)) > 0:
+	case room != e && e.hasTurn(c.Key.Buyer()):
+	case c.WithoutEntry && q.state != holdfast.QueueOver && q.calledUpTo < q.tail && len(filter(e.sellable(), unsold)) > 0:
 		return holdfast.SessionRequired
 	}
-	if q != nil {
+	if e.queue != nil {
 		if v := q.visitors[c.Key.Buyer()]; v != nil &&
 			(v.state == holdfast.EntryFinished || v.state == holdfast.EntryLeft) {
 			return holdfast.QueueEntryUsed
@@ -135,7 +137,7 @@ func (m *model) checkWaiter(e *modelEvent, w *modelWaiter) holdfast.Outcome {
 		return holdfast.BuyerHasHold
 	case number != holdfast.OK:
 		return number
-	case e.pick(e.newSeatRequest(e.allocationFor(w.allocation(e), holdfast.AccessCode{}), w.selection(e), nil)).outcome == holdfast.OK:
+	case e.pickAll(e.newSeatRequest(e.allocationFor(w.allocation(e), holdfast.AccessCode{}), w.selection(e), nil), nil).outcome == holdfast.OK:
 		return holdfast.WaitlistNotNeeded
 	case e.waitlistRank(w.buyer) < 0 && len(e.waitlist) >= m.limits.waitlist:
 		return holdfast.WaitlistFull
@@ -183,7 +185,7 @@ func (m *model) offerWaitlists() {
 			continue
 		}
 		for _, w := range slices.Clone(e.waitlist) {
-			if q := e.queue; q != nil && q.state != holdfast.QueueOver && q.calledUpTo < w.position {
+			if q := e.room().queue; q != nil && q.state != holdfast.QueueOver && q.calledUpTo < w.position {
 				break
 			}
 			empty := e.newHold(w.offer, w.buyer)

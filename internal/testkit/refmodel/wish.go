@@ -39,8 +39,7 @@ func (e *modelEvent) pickWish(req seatRequest, wish command.SeatSelection) []hol
 			switch {
 			case units != nil || where != holdfast.AnySection && where != s:
 			case spaces == 0:
-				units = e.pickAny(req,
-					command.SeatSelection{Kind: command.SelectGeneral, Section: s, Count: wish.Count}, nil)
+				units = e.pickPlaces(req, command.SeatSelection{Kind: command.SelectGeneral, Section: s, Count: wish.Count})
 			case !wish.Adjacent:
 				units = e.pickApart(req, s, int(wish.Count), spaces)
 			}

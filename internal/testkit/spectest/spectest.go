@@ -111,6 +111,7 @@ func Any(t *rapid.T) eventspec.Spec {
 			RefundUntilMs: rapid.Int64Range(0, eventspec.InstantMsMax).Draw(t, "refunds"),
 		}
 	}
+	days(t, &s)
 	return s
 }
 
@@ -187,6 +188,24 @@ func extras(t *rapid.T, s *eventspec.Spec) {
 		} else {
 			s.Questions = append(s.Questions, q)
 		}
+	}
+}
+
+// days may give an event that has an end one day and an entrance.
+func days(t *rapid.T, s *eventspec.Spec) {
+	d := &s.Details
+	if !d.Starts.IsSet() || d.Ends.UnixMs <= d.Starts.UnixMs || !rapid.Bool().Draw(t, "days") {
+		return
+	}
+	s.Days = []eventspec.Day{{Name: "Friday", Starts: d.Starts, Ends: d.Ends}}
+	if !s.HasSeats() {
+		s.Days[0].Capacity = rapid.Uint32Max(99).Draw(t, "places of the day")
+	}
+	s.Entrances = []string{"North"}
+	last := &s.Tiers[len(s.Tiers)-1]
+	if !last.Removed {
+		last.Days = 1
+		last.Entrances = rapid.Uint32Max(1).Draw(t, "entrances")
 	}
 }
 

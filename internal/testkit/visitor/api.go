@@ -100,12 +100,14 @@ type SeatSelection struct {
 
 // Wish asks for the best tickets that meet its conditions. It also starts the session of a browser whose turn has come.
 type Wish struct {
-	Count         int   `json:"count"`
-	Wheelchairs   int   `json:"wheelchairs,omitempty"`
-	AllowSplit    bool  `json:"allow_split,omitempty"`
-	PriceMaxMinor int64 `json:"price_max_minor,omitempty"`
-	Sections      []int `json:"sections,omitempty"`
-	OrAnywhere    bool  `json:"or_anywhere,omitempty"`
+	Count         int      `json:"count"`
+	Wheelchairs   int      `json:"wheelchairs,omitempty"`
+	AllowSplit    bool     `json:"allow_split,omitempty"`
+	PriceMaxMinor int64    `json:"price_max_minor,omitempty"`
+	Sections      []int    `json:"sections,omitempty"`
+	OrAnywhere    bool     `json:"or_anywhere,omitempty"`
+	Dates         []string `json:"dates,omitempty"`
+	OrAnyDate     bool     `json:"or_any_date,omitempty"`
 }
 
 // Choice is what a refusal offers instead of a wish.
@@ -134,6 +136,7 @@ type Money struct {
 
 // Hold is a reservation of seats.
 type Hold struct {
+	Event       string `json:"event"`
 	ID          string `json:"id"`
 	State       string `json:"state"`
 	Seats       []Seat `json:"seats"`

@@ -235,3 +235,6 @@ func (v *Visitor) eventPath(suffix string) string {
 
 // NewKey returns an Idempotency-Key for a new request.
 func NewKey() string { return rand.Text() }
+
+// SwitchTo makes the following requests those for another date of the show.
+func (v *Visitor) SwitchTo(event string) { v.cfg.Event = event }

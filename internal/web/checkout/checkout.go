@@ -73,7 +73,7 @@ func (s *Service) Begin(
 	if hold.State == holdfast.HoldSold {
 		return s.soldResult(ctx, event, hold)
 	}
-	defer event.CheckoutLatencies.Record(latencyStart)
+	defer event.Room().CheckoutLatencies.Record(latencyStart)
 	p := purchase{Service: s, event: event, payments: s.Accounts.For(event), details: details}
 	p.result = BeginResult{Hold: hold, Expires: requestedAt.Add(hold.TimeLeft())}
 	p.request = client.PaymentRequest{IdempotencyKey: idempotencyKey, Event: event.Ref, Buyer: buyer, Hold: id,

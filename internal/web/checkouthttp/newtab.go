@@ -32,7 +32,7 @@ func (s *Service) newTabForm(p *server.PageRequest, h holdfast.Hold, to string) 
 	if key, err := s.cfg.SignIn.QueueKey(p.Request); err == nil && key.Buyer() == h.Buyer {
 		pass.Key = key[:]
 		pass.Cookies[shop.CookieHold] = h.ID.String()
-		for _, name := range []string{queuehttp.TokenCookie(event), codecheck.CodeCookie(event)} {
+		for _, name := range []string{queuehttp.TokenCookie(p.Event.Room().Ref.ID), codecheck.CodeCookie(p.Event.FirstDate())} {
 			pass.Cookies[name] = p.CookieValue(name)
 		}
 	}

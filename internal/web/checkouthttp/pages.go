@@ -94,6 +94,7 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 	}
 	v.Event = present.EventHead(p)
 	v.Hold = *present.Hold(p, h)
+	v.Location = present.Location(p, h.Seats)
 	v.Bill = present.Bill(p, quote)
 	if v.State == page.CheckoutDetails {
 		v.Extras = present.Extras(p, h.Seats)

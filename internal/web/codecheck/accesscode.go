@@ -44,7 +44,7 @@ func StoredCode(r *server.Request) string {
 	if Audience(r.Event) != eventspec.ForCodes {
 		return ""
 	}
-	return r.CookieValue(CodeCookie(r.Event.Ref.ID))
+	return r.CookieValue(CodeCookie(r.Event.FirstDate()))
 }
 
 // AccessCode returns the hash by which a shard checks that the visitor may buy in a restricted sale phase. If code is
@@ -110,7 +110,7 @@ func (c *Checker) CheckAudience(r *server.Request, code string) error {
 // SetCodeCookie stores a correct code in the browser.
 func (c *Checker) SetCodeCookie(r *server.Request, code string) {
 	if code != "" {
-		r.SetCookie(CodeCookie(r.Event.Ref.ID), strings.TrimSpace(code), server.VisitorLife)
+		r.SetCookie(CodeCookie(r.Event.FirstDate()), strings.TrimSpace(code), server.VisitorLife)
 	}
 }
 

@@ -96,14 +96,16 @@ func New(ctx context.Context, wg *sync.WaitGroup, cfg Config) *Cache {
 // Get returns an event by its name or its id. Drafts are hidden from visitors, so they are reported as not found.
 func (c *Cache) Get(ctx context.Context, name string) (*Event, error) {
 	event, err := c.get(ctx, name)
-	if err != nil || event.published() {
-		return event, err
+	if err != nil {
+		return nil, err
 	}
-	c.reloadDraft(ctx, event)
 	if !event.published() {
-		return nil, apierror.NotFound("event")
+		c.reloadDraft(ctx, event)
+		if !event.published() {
+			return nil, apierror.NotFound("event")
+		}
 	}
-	return event, nil
+	return event, c.linkRoom(ctx, event)
 }
 
 // reloadDraft asks the leader for an event that the cache has as a draft, because it may just have been published.

@@ -46,12 +46,18 @@ type Event struct {
 	draftReloads atomic.Uint64                         // counts the reads of Cache.reloadDraft
 	queueSummary atomic.Pointer[holdfast.QueueSummary] // nil if not received yet
 
+	// These are for dates that share a waiting room: see room.go.
+	room      atomic.Pointer[Event]
+	roomDates atomic.Pointer[roomDates]
+	roomView  atomic.Pointer[roomView]
+
 	mu              sync.RWMutex         // guards the fields from here to seatsDocument
 	seatStates      []holdfast.SeatState // by seat index; nil if not received yet
 	revision        holdfast.Revision    // version number of seatStates
 	sale            holdfast.SaleState
 	countsBySection []holdfast.Counts
 	countsByTier    []holdfast.Counts
+	takenByTier     []int // held, in payment or sold, in any allocation
 	accessible      accessibleCounts
 
 	clock         holdfast.Clock   // the shard's hold clock in its last message
@@ -73,13 +79,14 @@ type Event struct {
 type settings struct {
 	view.Event
 	geometry     *Geometry
+	days         eventspec.DayLimits
 	original     view.Event // the event as the cluster returned it, without the phase's overrides
 	phase        int        // index in Spec.Phases of the current or next phase
 	nextChangeAt time.Time  // time of the next phase or other scheduled change; zero if there is none
 }
 
 func newSettings(event view.Event, now time.Time) *settings {
-	s := &settings{Event: event, geometry: NewGeometry(event, now.UnixMilli()), original: event}
+	s := &settings{Event: event, geometry: NewGeometry(event, now.UnixMilli()), original: event, days: event.Spec.DayLimits()}
 	nowMs := now.UnixMilli()
 	spec := &s.Event.Spec
 	s.phase = spec.PhaseAt(nowMs)
@@ -153,7 +160,7 @@ func (e *Event) published() bool {
 }
 
 // Queue returns the state of the event's queue, or nil if it has not been received yet.
-func (e *Event) Queue() *holdfast.QueueSummary { return e.queueSummary.Load() }
+func (e *Event) Queue() *holdfast.QueueSummary { return e.Room().queueSummary.Load() }
 
 // followChanges streams the event's changes from the cluster and applies them, until ctx is cancelled. The client
 // switches to another node if one fails, so the outer loop repeats only after all nodes have failed.
@@ -260,7 +267,8 @@ func (e *Event) updateSettings(event view.Event, now time.Time) {
 	changeDue := !old.nextChangeAt.IsZero() && !now.Before(old.nextChangeAt)
 	outdated := event.LogPosition.Shard == old.LogPosition.Shard && event.LogPosition.Index < old.LogPosition.Index
 	unchanged := event.Version == old.Version && event.Sale == old.Sale && slices.Equal(event.Prices, old.Prices) &&
-		event.Over == old.Over && event.MoreTicketsAt.Equal(old.MoreTicketsAt)
+		event.Over == old.Over && event.MoreTicketsAt.Equal(old.MoreTicketsAt) && slices.Equal(event.QueueDates, old.QueueDates) &&
+		slices.EqualFunc(event.Stock, old.Stock, func(a, b eventspec.TierStock) bool { return a.Returned == b.Returned })
 	if outdated || unchanged && !changeDue {
 		return // unchanged, or an older version from a lagging node
 	}
@@ -344,8 +352,12 @@ func (e *Event) waitReason(update holdfast.Changes) queue.WaitReason {
 	switch {
 	case update.LogPosition.Stale > staleMax:
 		return queue.WaitNoLeader
-	case update.Queue.Paused || update.Sale == holdfast.SalePaused:
+	case update.Queue.Paused || update.Sale == holdfast.SalePaused && !e.SharesRoom():
 		return queue.WaitPaused
+	case e.SharesRoom() || e.settings.Load().days.Any():
+		if update.Queue.Units.Free == 0 {
+			return queue.WaitForFreeSeats
+		}
 	case e.seatStates != nil && e.ticketStock(e.countsByTier).Free == 0:
 		return queue.WaitForFreeSeats
 	}
@@ -363,6 +375,7 @@ func (e *Event) recount() {
 	s := e.settings.Load()
 	e.countsBySection = make([]holdfast.Counts, len(s.Spec.Sections))
 	e.countsByTier = make([]holdfast.Counts, len(s.Spec.Tiers))
+	e.takenByTier = make([]int, len(s.Spec.Tiers))
 	e.accessible = newAccessibleCounts(&s.Spec)
 	for seat, state := range e.seatStates {
 		e.addToCounts(s.geometry, holdfast.SeatIndex(seat), state, 1)
@@ -374,6 +387,9 @@ func (e *Event) addToCounts(g *Geometry, seat holdfast.SeatIndex, state holdfast
 	section, tier, ok := g.SectionAndTier(seat)
 	if !ok {
 		return // the seat was just added to the event, and the cached layout does not include it yet
+	}
+	if state != holdfast.Free && state != holdfast.Blocked {
+		e.takenByTier[tier] += delta
 	}
 	e.accessible.add(g, seat, state, delta)
 	if state = g.publicState(seat, state); g.isAccessible(seat) && state != holdfast.Sold {

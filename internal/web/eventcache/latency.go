@@ -99,8 +99,11 @@ func (c *Cache) takeLatencies() (reports []accountReport, movingQueues map[strin
 	var visitors int64
 	defer func() { c.waitingVisitors.Store(visitors) }()
 	for _, e := range c.Cached() {
+		if e.Room() != e { // its requests count for the room
+			continue
+		}
 		r := accountReport{query.LatencyReport{Event: e.Ref}, e.Spec().PaymentRules.Account}
-		v := e.Summary(c.cfg.Now())
+		v := e.RoomSummary(c.cfg.Now())
 		visitors += v.waitingVisitors()
 		r.Holds, r.Hold, r.FastestHold = e.HoldLatencies.take()
 		r.Checkouts, r.Checkout, _ = e.CheckoutLatencies.take()

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/web/httpcache"
@@ -34,6 +35,11 @@ func (e *Event) View(now time.Time) View {
 	v := e.viewSummary(now)
 	v.Sections = slices.Clone(e.countsBySection)
 	e.accessible.addReleased(v.Sections, nil)
+	if e.settings.Load().days.Any() {
+		for i, section := range v.Event.Spec.Sections {
+			limitFree(&v.Sections[i], v.Tiers[section.Tier.Index()].Free)
+		}
+	}
 	if !v.SeatsKnown {
 		v.Revision = v.Event.Revision
 		copy(v.Sections, v.Event.Sections)
@@ -63,6 +69,9 @@ func (e *Event) viewSummary(now time.Time) View {
 	if v.SeatsKnown {
 		e.accessible.addReleased(nil, v.Tiers)
 		v.Stock = e.ticketStock(v.Tiers)
+		if d.days.Any() {
+			e.limitByDays(d, &v)
+		}
 	} else {
 		v.Sale = d.Sale
 		v.Stock = Stock{}.plus(d.Allocations[holdfast.Public])
@@ -72,6 +81,28 @@ func (e *Event) viewSummary(now time.Time) View {
 		v.Sale = holdfast.SaleClosed // the last phase has ended
 	}
 	return v
+}
+
+// limitByDays lowers the free counts to what the days have room for, by the shard's rule. The caller must hold e.mu.
+func (e *Event) limitByDays(s *settings, v *View) {
+	stock := make([]eventspec.TierStock, len(v.Tiers))
+	copy(stock, s.Stock) // only the shard knows of returns
+	for tier := range stock {
+		stock[tier].Free = v.Tiers[tier].Free
+		stock[tier].Taken = e.takenByTier[tier]
+	}
+	available, blocked := s.days.Available(stock)
+	v.Stock.Free -= blocked
+	for tier := range stock {
+		limitFree(&v.Tiers[tier], available[tier])
+	}
+}
+
+// limitFree counts the free units beyond a number as blocked.
+func limitFree(counts *holdfast.Counts, most int) {
+	excess := max(counts.Free-most, 0)
+	counts.Free -= excess
+	counts.Blocked += excess
 }
 
 // ticketStock sums the per-tier counts, leaving out extras such as parking. The caller must hold e.mu.

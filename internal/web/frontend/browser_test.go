@@ -247,6 +247,8 @@ func (a answer) wantText(texts ...string) answer {
 	return a
 }
 
+func (a answer) has(text string) bool { return bytes.Contains(a.body, []byte(text)) }
+
 func (a answer) wantNoText(texts ...string) {
 	a.t.Helper()
 	for _, text := range texts {

@@ -901,15 +901,26 @@ components:
       description: SeatSelection is the request body for holding seats.
     Wish:
       properties:
-        count: {type: integer}
+        count: {type: integer, description: needed unless there are tickets}
         wheelchairs: {type: integer, description: how many of the tickets are wheelchair spaces}
         allow_split: {type: boolean, description: accept seats that are not adjacent}
         price_max_minor: {type: integer, description: 'The most that one ticket may cost, with fees and tax; 0 means no limit.'}
         sections: {items: {type: integer}, type: array, description: 'At most 7 sections, in order of preference; none means any.'}
         or_anywhere: {type: boolean, description: 'if none of the sections has the tickets, take any other'}
+        tickets:
+          items:
+            properties:
+              section: {type: integer}
+              count: {type: integer}
+            additionalProperties: false
+            type: object
+            required: [section, count]
+          type: array
+          description: Places in sections without numbered seats, all or none, instead of the fields above.
+        dates: {items: {type: string}, type: array, description: 'At most 7 names of the show''s dates, in order of preference; none means the event that is asked.'}
+        or_any_date: {type: boolean, description: 'if none of them has the tickets, take another date of the waiting room'}
       additionalProperties: false
       type: object
-      required: [count]
       description: Wish asks for the best tickets, seats or standing places, that meet all its conditions.
     Seat:
       properties:

@@ -1516,6 +1516,7 @@ components:
         inside: {type: integer, description: tickets that are inside now}
         conflicts: {type: integer, description: entries too many}
         doors: {items: {$ref: '#/components/schemas/DoorCount'}, type: array}
+        days: {items: {$ref: '#/components/schemas/DayCount'}, type: array, description: absent for an event of one day}
       additionalProperties: false
       type: object
       required: [tickets, arrived, inside, conflicts, doors]
@@ -1780,6 +1781,28 @@ components:
       type: object
       required: [name, action]
       description: DatePlan is what the file of a show would do to one date.
+    DayCount:
+      properties:
+        name: {type: string}
+        today: {type: boolean, description: scans count for this day now}
+        tickets: {type: integer, description: tickets that are valid for this day or have entered on it}
+        arrived: {type: integer, description: tickets that have entered on it}
+      additionalProperties: false
+      type: object
+      required: [name, tickets, arrived]
+      description: DayCount counts the guests of one day of an event.
+    DayPlaces:
+      properties:
+        name: {type: string}
+        capacity: {type: integer, description: absent if the day has no limit of its own}
+        sold: {type: integer}
+        held: {type: integer}
+        returned: {type: integer, description: kept for returned tickets until they are sold again}
+        free: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [name, sold, held, free]
+      description: DayPlaces counts the tickets for one day of a festival, passes included.
     DayTotal:
       properties:
         day: {type: string, description: 'such as 2027-03-12, in the time zone of each venue'}
@@ -2010,15 +2033,26 @@ components:
                   price_minor: {type: integer, description: 'of the dearest ticket, with fees and tax'}
                   wish:
                     properties:
-                      count: {type: integer}
+                      count: {type: integer, description: needed unless there are tickets}
                       wheelchairs: {type: integer, description: how many of the tickets are wheelchair spaces}
                       allow_split: {type: boolean, description: accept seats that are not adjacent}
                       price_max_minor: {type: integer, description: 'The most that one ticket may cost, with fees and tax; 0 means no limit.'}
                       sections: {items: {type: integer}, type: array, description: 'At most 7 sections, in order of preference; none means any.'}
                       or_anywhere: {type: boolean, description: 'if none of the sections has the tickets, take any other'}
+                      tickets:
+                        items:
+                          properties:
+                            section: {type: integer}
+                            count: {type: integer}
+                          additionalProperties: false
+                          type: object
+                          required: [section, count]
+                        type: array
+                        description: Places in sections without numbered seats, all or none, instead of the fields above.
+                      dates: {items: {type: string}, type: array, description: 'At most 7 names of the show''s dates, in order of preference; none means the event that is asked.'}
+                      or_any_date: {type: boolean, description: 'if none of them has the tickets, take another date of the waiting room'}
                     additionalProperties: false
                     type: object
-                    required: [count]
                     description: send it to hold these tickets
                 additionalProperties: false
                 type: object
@@ -2143,6 +2177,8 @@ components:
         refusal: {type: string, description: 'the verdict, if the ticket is not valid'}
         invoice_open: {type: boolean, description: 'it enters, but is not paid for yet'}
         voucher: {type: boolean}
+        tier: {type: integer, description: see Entrance}
+        days: {items: {type: integer}, type: array, description: 'it enters once on each of these days, from 0; absent: once in all'}
         seat: {type: string}
         price_type: {type: string}
         door: {type: string, description: where it entered; empty unless it is inside}
@@ -2529,7 +2565,7 @@ components:
         price_types: {items: {$ref: '#/components/schemas/Group'}, type: array}
         other: {items: {$ref: '#/components/schemas/Group'}, type: array}
         phases: {items: {$ref: '#/components/schemas/Group'}, type: array, description: by the time of the order's sale}
-        days: {items: {$ref: '#/components/schemas/Group'}, type: array, description: 'days has one group for each day with ledger entries (venue''s time zone), named like 2027-03-12. A refund belongs to its own day, so amounts can be negative.'}
+        days: {items: {$ref: '#/components/schemas/DayPlaces'}, type: array, description: if the event lists any}
         sale_kinds: {items: {$ref: '#/components/schemas/Group'}, type: array, description: 'sale_kinds has one group for each way of payment that was used, named like holdfast.SaleKind. Like days, it has only what the ledgers have booked.'}
         open_invoices: {$ref: '#/components/schemas/Problem', description: 'open_invoices lists the orders whose invoices are not paid yet, and open_invoices_minor is their part of the revenue.'}
         open_invoices_minor: {type: integer}
@@ -2941,7 +2977,7 @@ components:
     Scan:
       properties:
         id: {type: string}
-        verdict: {type: string, description: 'verdict is welcome, goodbye, already_in, not_in, unknown, wrong_event, event_over, voucher, not_voucher, passed_on, replaced, refunded, on_resale, unpaid, disputed, cancelled or invalid.'}
+        verdict: {type: string, description: 'verdict is welcome, goodbye, already_in, not_in, unknown, wrong_event, event_over, voucher, not_voucher, passed_on, replaced, refunded, on_resale, unpaid, disputed, cancelled, wrong_day, wrong_door or invalid.'}
         passes: {type: boolean, description: the guest may go through the door}
         message: {type: string, description: the verdict in a few words of English}
         ticket: {type: string}
@@ -2979,7 +3015,7 @@ components:
         ticket: {type: string, description: 'a name such as K7M3QXA-2, for a guest without a code'}
         door: {type: string, description: 'the name of the door, at most 32 characters'}
         out: {type: boolean, description: 'the guest leaves, and may enter again'}
-        vouchers: {type: boolean, description: the door takes vouchers for extras instead of tickets}
+        vouchers: {type: boolean, description: 'the door takes vouchers for extras instead of tickets, unless the event says what it takes'}
         offline_at: {type: string, format: date-time, description: 'offline_at says that the door has already let the guest pass, at this time.'}
       additionalProperties: false
       type: object

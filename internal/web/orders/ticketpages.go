@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
@@ -45,6 +46,15 @@ func (s *Service) ticketList(p *server.PageRequest, link ticketLink, holder pers
 		shown := page.Ticket{Seat: present.Seat(p, t.Ticket.Ticket), Name: t.Name, OneOf: t.OneOf(p.Locale),
 			Holder: t.Holder}
 		shown.Price = t.Price
+		if t.DayNames != "" {
+			own := eventinfo.OnDays(set.Spec, t.Days)
+			shown.When = eventinfo.When(own, p.Locale)
+			shown.Doors = eventinfo.TimeOfDay(own.Details.Doors, own, p.Locale)
+			shown.ValidOn = t.ValidOn(p.Locale)
+		}
+		if t.Code != "" && len(set.Spec.Days) > 0 {
+			list.Days |= t.Days
+		}
 		shown.Change = s.changeLink(p, link, t.Ticket.Ticket)
 		for _, a := range t.Answers {
 			shown.Answers = append(shown.Answers, page.Question{Label: a.Label, Value: a.Value})

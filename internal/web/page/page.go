@@ -41,7 +41,7 @@ type Pages struct {
 
 // pageNames lists the pages. Each has a template of the same name.
 var pageNames = []string{
-	"list", "event", "queue", "wish", "seats", "ticketlist", "checkout", "expired", "order", "change-ticket", "accept", "holder",
+	"list", "show", "event", "queue", "wish", "seats", "ticketlist", "checkout", "expired", "order", "change-ticket", "accept", "holder",
 	"verify",
 	"waitlist", "find", "draw", "confirm", "error",
 }
@@ -119,6 +119,9 @@ func parseTemplates(l *locale.Locale, a *assets) (map[string]*template.Template,
 	}
 	return pages, nil
 }
+
+// Show renders the page of a show, with its dates.
+func (p *Pages) Show(w io.Writer, v ShowView) error { return p.write(w, "show", &v.Frame, v) }
 
 // List renders the page that lists all events.
 func (p *Pages) List(w io.Writer, v ListView) error { return p.write(w, "list", &v.Frame, v) }

@@ -27,6 +27,8 @@ type Challenge struct {
 
 // JoinForm is the form that adds a visitor to the queue.
 type JoinForm struct {
+	// WalkIn is set if nobody waits. It is the name of the event to whose seats the form leads, or AnyDate.
+	WalkIn string
 	// Open is true if visitors can join now.
 	Open bool
 	// OpensInMs is the time until the queue opens, or 0 if it is already open or no time is set.
@@ -159,11 +161,12 @@ const (
 // WaitingRoomView is the waiting room: /e/EVENT/queue.
 type WaitingRoomView struct {
 	Frame
-	Event  EventHead
-	Screen Screen
-	Sale   Sale
-	Tiers  []Tier
-	Phases []Phase // the current and upcoming phases of the sale
+	SeveralDates bool // the dates of a show share it
+	Event        EventHead
+	Screen       Screen
+	Sale         Sale
+	Tiers        []Tier
+	Phases       []Phase // the current and upcoming phases of the sale
 	// Paused is true if the organizer has paused the queue.
 	Paused bool
 	Join   JoinForm // shown on ScreenJoin and ScreenLeft, or if SignIn is set
@@ -253,12 +256,13 @@ type Draw struct {
 // SeatsView is the seat map or, for an event without numbered seats, the ticket list: /e/EVENT/seats.
 type SeatsView struct {
 	Frame
-	NoWaitlist bool // this visitor cannot join the waitlist
-	Event      EventHead
-	Sale       Sale
-	Tiers      []Tier
-	Sections   []Section
-	Kinds      []TicketKind // of the ticket list
+	SeveralDates bool // other dates share the waiting room
+	NoWaitlist   bool // this visitor cannot join the waitlist
+	Event        EventHead
+	Sale         Sale
+	Tiers        []Tier
+	Sections     []Section
+	Kinds        []TicketKind // of the ticket list
 	// PriceTypes gives the script the names in the page's language.
 	PriceTypes []PriceType
 	Plan       *floorplan.Plan // the drawing of the hall; may be nil
@@ -298,6 +302,7 @@ type Section struct {
 
 // TicketKind is a line of the ticket list: a section without numbered seats, and its price category.
 type TicketKind struct {
+	Days string // the names of its days, if the event lists any
 	Section
 	Category Tier
 	Field    string // the name of its field in the form
@@ -323,10 +328,11 @@ func (v CheckoutView) AsksForInvoice() bool {
 // CheckoutView is the checkout: /e/EVENT/checkout.
 type CheckoutView struct {
 	Frame
-	NewTab *NewTab // nil outside a frame
-	Event  EventHead
-	State  CheckoutState
-	Hold   Hold
+	Location *Location // nil without numbered seats
+	NewTab   *NewTab   // nil outside a frame
+	Event    EventHead
+	State    CheckoutState
+	Hold     Hold
 	Bill
 	Extras    []Extra
 	Questions []QuestionGroup
@@ -436,11 +442,13 @@ type Change struct {
 // Ticket is one seat of an order.
 type Ticket struct {
 	Seat
-	Name    string     // the order's code and the ticket's number
-	OneOf   string     // such as "1 of 3"; may be empty
-	Holder  string     // may be empty
-	Answers []Question // only Label and Value are set
-	Code    string     // the text of the QR code
+	Name   string // the order's code and the ticket's number
+	OneOf  string // such as "1 of 3"; may be empty
+	Holder string // may be empty
+	// These replace the event's own if it lists days.
+	When, Doors, ValidOn string
+	Answers              []Question // only Label and Value are set
+	Code                 string     // the text of the QR code
 	// QR is an SVG document. The page shows it in an img element, in which scripts do not run.
 	QR []byte
 	// InvalidReason says why the ticket is not valid; empty means it is valid.
@@ -452,6 +460,7 @@ type Ticket struct {
 
 // TicketList is what the template "tickets" shows. A page with it loads tickets.js.
 type TicketList struct {
+	Days    holdfast.DaySet // of the valid tickets, if the event lists days
 	Event   EventHead
 	Tickets []Ticket
 	PDF     string // the link to the PDF; empty if no ticket is valid
@@ -539,3 +548,34 @@ type ErrorView struct {
 	RetryAfterMs int64
 	Next         *Link
 }
+
+// ShowView is the page of a show: /e/EVENT/dates.
+type ShowView struct {
+	Frame
+	Event     EventHead
+	Dates     []ListedEvent
+	PerBuyer  int  // tickets per person; 0 means no limit
+	WishUnmet bool // none of the wished dates had the tickets
+
+	// The rest is set only if dates share a waiting room.
+	RoomDates         []string // their names
+	InQueue, Admitted bool
+	Join              JoinForm
+	Held              *EventHead // the date on which the visitor has a hold
+}
+
+// MayChoose reports whether the visitor's turn is good for a date, and it has seats left.
+func (v ShowView) MayChoose(date ListedEvent) bool {
+	return v.Admitted && v.Held == nil && slices.Contains(v.RoomDates, date.Name) && date.Sale.State == holdfast.SaleOpen &&
+		date.Sale.Free > 0
+}
+
+// Location is a small drawing of the hall, with the buyer's seats. Its paths are in the syntax of SVG.
+type Location struct {
+	ViewBox         string
+	Sections, Stage string
+	Seats           string // a line of no length at each seat
+}
+
+// AnyDate is JoinForm.WalkIn for a visitor who has not chosen a date.
+const AnyDate = "*"

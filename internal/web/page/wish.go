@@ -8,6 +8,14 @@ import (
 
 // WishForm is the form in which waiting visitors say which seats they want.
 type WishForm struct {
+	// Dates are those that share the waiting room. PreferredDates has the names of the chosen ones.
+	Dates          []EventHead
+	PreferredDates [3]string
+	OrAnyDate      bool
+	// ByKind says that the form has a count for each section, as the ticket list has.
+	ByKind bool
+	Counts map[holdfast.SectionIndex]int
+
 	// What the form offers. WheelchairsMax is 0 if the event has no wheelchair spaces, and Seated is false if it has
 	// only standing places.
 	TicketsMax, WheelchairsMax int

@@ -43,7 +43,7 @@ func headOfTranslated(p *server.PageRequest, spec *eventspec.Spec) page.EventHea
 	head.ContactName = spec.Details.Contact.Name
 	head.ContactMail = spec.Details.Contact.Mail
 	head.NoSeats = !spec.HasSeats()
-	head.Free = !slices.ContainsFunc(spec.Tiers, func(t eventspec.Tier) bool { return t.PriceMinor > 0 && !t.Extra && !t.Removed })
+	head.Free = spec.IsFree()
 	head.Cancelled = spec.Status == eventspec.StatusCancelled
 	head.PostponedFrom = eventinfo.Date(spec.Postponed.FromMs, spec, p.Locale)
 	if picture := spec.Details.Picture; picture.Width > 0 {

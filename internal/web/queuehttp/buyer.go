@@ -7,7 +7,7 @@ import (
 
 // IdentifyBuyer returns the buyer who sent a request, and applies the per-buyer rate limit.
 func (s *Service) IdentifyBuyer(r *server.Request) (holdfast.BuyerID, error) {
-	key, err := s.buyerKey(r)
+	key, err := s.BuyerKey(r)
 	if err != nil {
 		return holdfast.BuyerID{}, err
 	}
@@ -18,13 +18,14 @@ func (s *Service) IdentifyBuyer(r *server.Request) (holdfast.BuyerID, error) {
 	return key.Buyer(), nil
 }
 
-// buyerKey returns the key that identifies the buyer. It comes from the queue token in the Authorization header, if
+// BuyerKey returns the key that identifies the buyer. It comes from the queue token in the Authorization header, if
 // there is one, and otherwise from the visitor's own identity. A queue token in a cookie is ignored: it may come from a
 // link sent by someone else, who would then own the tickets.
-func (s *Service) buyerKey(r *server.Request) (holdfast.QueueKey, error) {
+func (s *Service) BuyerKey(r *server.Request) (holdfast.QueueKey, error) {
 	if r.Visitor.Token == "" {
 		return s.cfg.SignIn.QueueKey(r)
 	}
+	r = r.InRoom()
 	entry, err := s.OwnEntry(r)
 	if err != nil {
 		return holdfast.QueueKey{}, err

@@ -43,7 +43,7 @@ func (s *Service) OwnEntry(r *server.Request) (entry Entry, err error) {
 // EntryEvenIfExpired returns the visitor's queue entry, if they have a token for this event. The token may have
 // expired.
 func (s *Service) EntryEvenIfExpired(p *server.PageRequest) (Entry, bool) {
-	entry, err := s.OwnEntry(p.Request)
+	entry, err := s.OwnEntry(p.InRoom())
 	return entry, err == nil || errors.Is(err, errTokenExpired)
 }
 

@@ -44,7 +44,7 @@ func (s *Service) identifyJoiner(r *server.Request, body *JoinQueueRequest) (ent
 		v.OwnSecret = true
 	}
 	if body.Assertion != "" {
-		if v.Account, err = s.cfg.SignIn.CheckAssertion(body.Assertion, r.Event.Ref.Name); err != nil {
+		if v.Account, err = s.cfg.SignIn.CheckAssertion(body.Assertion, cmp.Or(r.Date, r.Event).Ref.Name); err != nil {
 			return entry, false, err
 		}
 		r.SetAccount(v.Account)
@@ -70,7 +70,7 @@ func (s *Service) identifyJoiner(r *server.Request, body *JoinQueueRequest) (ent
 // token has expired. entry and hasToken are the results of identifyJoiner.
 func (s *Service) join(r *server.Request, entry *Entry, hasToken bool, body *JoinQueueRequest) error {
 	r.Event.ArrivalSpike.Prolong(s.cfg.Now())
-	view := r.Event.Summary(s.cfg.Now())
+	view := r.Event.RoomSummary(s.cfg.Now())
 	if hasToken && (!entry.Token.Expired(s.cfg.Now()) || view.SaleEnded()) {
 		return nil
 	}
@@ -215,7 +215,7 @@ func (s *Service) joinQueue(r *server.Request) error {
 		return err
 	}
 	s.cfg.Codes.SetCodeCookie(r, body.Code)
-	view := r.Event.Summary(s.cfg.Now())
+	view := r.Event.RoomSummary(s.cfg.Now())
 	status := entry.Token.Status(view.Queue)
 	if view.SaleEnded() {
 		if status, _, err = s.advanceEntry(r, &entry); err != nil {

@@ -99,6 +99,7 @@ func waitingRoom(p *server.PageRequest) page.WaitingRoomView {
 	}
 	v.Phases = present.Phases(p)
 	v.Wish = wishFormView(p)
+	v.SeveralDates = p.Event.SharesRoom()
 	if p.View.Queue != nil {
 		v.Paused = p.View.Queue.Paused
 		v.Message = p.View.Queue.Message
@@ -198,6 +199,10 @@ func (s *Service) joinForm(r *server.Request, holdWish HoldWishFunc) error {
 	if err != nil {
 		return p.RedirectError(err, "/queue")
 	}
+	walksIn := entry.justCreated && p.PostFormValue(walkInField) != "" && isEmpty(p)
+	if walksIn {
+		awaitCall(r, &entry)
+	}
 	status, changed, err := s.advanceEntry(r, &entry)
 	if err != nil {
 		return p.RedirectError(err, "/queue")
@@ -208,6 +213,12 @@ func (s *Service) joinForm(r *server.Request, holdWish HoldWishFunc) error {
 	if status.State == holdfast.EntryAdmitted {
 		if wish := savedWish(p); wish != nil {
 			return holdWish(p, wish)
+		}
+		if p.PostFormValue(walkInField) == p.Date.Ref.Name {
+			return p.SeeOther("/e/" + url.PathEscape(p.Date.Ref.Name) + "/seats")
+		}
+		if p.Event.SharesRoom() {
+			return p.Redirect("/dates")
 		}
 		if count, err := strconv.ParseUint(p.PostFormValue("count"), 10, 8); err == nil {
 			return p.Redirect(fmt.Sprint("/seats?count=", count))
@@ -276,11 +287,17 @@ func (s *Service) delayPage(p *server.PageRequest) error {
 
 // JoinFormView returns the form with which the visitor joins the queue.
 func (s *Service) JoinFormView(p *server.PageRequest) page.JoinForm {
-	rules := s.challengeRules(p.Request)
+	rules := s.challengeRules(p.InRoom())
 	now := s.cfg.Now()
 	form := page.JoinForm{OpensMs: rules.OpensMs, Zone: present.EventHead(p).Zone, NeedsCode: codecheck.NeedsCode(p)}
 	if q := p.View.Queue; q != nil {
 		form.Open = q.State != holdfast.QueueUnopened && q.State != holdfast.QueueOver
+	}
+	if isEmpty(p) && !p.Frame.IsShared() {
+		form.WalkIn = p.Event.Ref.Name
+		if p.Date != nil && p.Event.SharesRoom() { // the visitor has not chosen a date yet
+			form.WalkIn = page.AnyDate
+		}
 	}
 	if !form.Open && rules.OpensMs > 0 {
 		form.OpensInMs = max(0, rules.OpensMs-now.UnixMilli())
@@ -302,7 +319,7 @@ func (s *Service) JoinFormView(p *server.PageRequest) page.JoinForm {
 	}
 	// An anti-bot challenge is valid for only one visitor. If this page is cached for all visitors, it carries a
 	// placeholder, and each browser later fetches its own challenge.
-	challenge := p.Event.Challenger.Issue(&rules, key, now)
+	challenge := p.Event.Room().Challenger.Issue(&rules, key, now)
 	switch rules.Challenge {
 	case eventspec.ChallengeWork:
 		form.Challenge = page.Challenge{

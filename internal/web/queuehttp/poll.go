@@ -109,7 +109,7 @@ func (s *Service) getQueueEntry(r *server.Request) error {
 // advanceEntry returns a visitor's current status in the queue, and starts their shopping session if it is their turn.
 // If it updates entry.token, it sets changed to true, and the caller must send the new token to the visitor.
 func (s *Service) advanceEntry(r *server.Request, entry *Entry) (status queue.Status, changed bool, err error) {
-	view := r.Event.Summary(s.cfg.Now())
+	view := r.Event.RoomSummary(s.cfg.Now())
 	before := entry.Token
 	status = entry.Token.Status(view.Queue)
 	if before.State != queue.TokenAdmitted && view.SaleEnded() {
@@ -180,7 +180,7 @@ func (s *Service) findOffer(r *server.Request, entry *Entry, status queue.Status
 }
 
 func (s *Service) entryResponse(r *server.Request, entry *Entry, status queue.Status) EntryResponse {
-	view := r.Event.Summary(s.cfg.Now())
+	view := r.Event.RoomSummary(s.cfg.Now())
 	document := r.Event.QueueDocument(&view, s.cfg.Now(), s.pollBudget(&view))
 	screen := chooseScreen(status, &view)
 	if !status.Drawn {

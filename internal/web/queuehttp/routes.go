@@ -27,5 +27,8 @@ func (s *Service) Routes(holdWish HoldWishFunc) (routes server.Routes) {
 	routes.Add("POST /e/{event}/wish", overload.Waiter, server.Form(s.wishForm))
 	routes.Add("GET /e/{event}/draw", overload.Arrival, server.Page(s.drawPage))
 	routes.Add("GET /e/{event}/delay", overload.Arrival, server.Page(s.delayPage))
+	for i, route := range routes {
+		routes[i].Handler = inRoom(route.Handler)
+	}
 	return routes
 }

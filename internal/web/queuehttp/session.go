@@ -15,6 +15,7 @@ import (
 // TakeTurn starts the session of a visitor whose turn has come, as a poll would, so that a wish needs only one request.
 // In every other case it leaves the answer to the shard, which refuses a hold without a session.
 func (s *Service) TakeTurn(r *server.Request) error {
+	r = r.InRoom()
 	entry, err := s.OwnEntry(r)
 	if err != nil {
 		return nil
@@ -42,6 +43,7 @@ func (s *Service) postActivity(r *server.Request) error {
 
 // ReportActivity starts the idle time of the visitor's session again. It does nothing for a visitor without a session.
 func (s *Service) ReportActivity(r *server.Request) (entry Entry, status queue.Status, err error) {
+	r = r.InRoom()
 	if entry, err = s.OwnEntry(r); err != nil {
 		return entry, status, err
 	}
@@ -65,8 +67,10 @@ func (s *Service) SessionOrNone(p *server.PageRequest) queue.Status {
 	if !p.View.Event.Spec.Queue.Enabled {
 		return queue.Status{}
 	}
-	if entry, ok := s.RenewedEntry(p); ok {
-		if status, err := s.entryStatus(p, &entry); err == nil {
+	room := pageInRoom(p)
+	if entry, ok := s.RenewedEntry(room); ok {
+		if status, err := s.entryStatus(room, &entry); err == nil {
+			p.SessionRecord = room.SessionRecord
 			return status
 		}
 	}

@@ -65,7 +65,7 @@ func hexHash(hash [32]byte) string {
 // getQueue serves the queue's public status, a JSON document that all waiting visitors poll.
 func (s *Service) getQueue(r *server.Request) error {
 	doc, err := r.Event.Documents.Get("queue", func() (doc httpcache.Response, err error) {
-		v := r.Event.Summary(s.cfg.Now())
+		v := r.Event.RoomSummary(s.cfg.Now())
 		doc.Body, err = json.Marshal(r.Event.QueueDocument(&v, s.cfg.Now(), s.pollBudget(&v)))
 		return doc, err
 	})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/present"
 	"github.com/holdfast-db/holdfast/internal/web/seatwish"
@@ -26,7 +27,7 @@ const (
 )
 
 func wishCookie(p *server.PageRequest) string {
-	return cookieWish + strconv.FormatUint(uint64(p.Event.Ref.ID), 10)
+	return cookieWish + strconv.FormatUint(uint64(p.Event.Room().Ref.ID), 10)
 }
 
 // savedWish returns the wish in the browser's cookie, or nil.
@@ -55,7 +56,16 @@ func wishFormView(p *server.PageRequest) page.WishForm {
 	f.Seated = slices.ContainsFunc(f.Sections, func(s page.Section) bool { return !s.General })
 	f.Count = min(2, f.TicketsMax)
 	f.Preferred = [...]int{-1, -1, -1}
+	f.Dates = wishDates(p)
+	f.OrAnyDate = true
+	f.ByKind = !f.Seated && len(f.Sections) > 1
+	f.Counts = map[holdfast.SectionIndex]int{}
 	if w := savedWish(p); w != nil {
+		f.OrAnyDate = w.OrAnyDate
+		copy(f.PreferredDates[:], w.Dates)
+		for _, kind := range w.Tickets {
+			f.Counts[holdfast.SectionIndex(kind.Section)] = kind.Count
+		}
 		f.Saved = true
 		f.Count = w.Count
 		f.Wheelchairs = w.Wheelchairs
@@ -101,7 +111,14 @@ func (s *Service) wishForm(p *server.PageRequest) error {
 		}
 		w.Sections = append(w.Sections, section)
 	}
-	if _, err := w.Selection(); err != nil {
+	w.Dates = slices.DeleteFunc(slices.Clone(p.PostForm["date"]), func(name string) bool { return name == "" })
+	w.OrAnyDate = p.PostFormValue("any_date") != "" || p.PostForm.Has("date") && len(w.Dates) == 0
+	for section := range p.View.Event.Spec.Sections {
+		if count := number("tickets-" + strconv.Itoa(section)); count != 0 {
+			w.Tickets = append(w.Tickets, seatwish.Kind{Section: section, Count: count})
+		}
+	}
+	if _, err := w.Selections(); err != nil {
 		return p.RedirectError(err, "/wish")
 	}
 	p.SetCookie(wishCookie(p), w.Text(), server.VisitorLife)
@@ -113,3 +130,21 @@ type HoldWishFunc func(*server.PageRequest, *seatwish.Wish) error
 
 // DropSavedWish deletes the wish in the browser's cookie.
 func DropSavedWish(p *server.PageRequest) { p.DropCookie(wishCookie(p)) }
+
+// wishDates returns the coming dates of the waiting room. Each has the name of its venue, unless all have the same.
+func wishDates(p *server.PageRequest) (heads []page.EventHead) {
+	dates := p.Event.RoomDates()
+	travels := slices.ContainsFunc(dates, func(date *eventcache.Event) bool {
+		return date.Spec().Details.Venue.Name != dates[0].Spec().Details.Venue.Name
+	})
+	for _, date := range dates {
+		head := page.EventHead{Name: date.Ref.Name, When: present.EventHeadOf(p, date.Spec()).When}
+		if travels {
+			head.Where = date.Spec().Details.Venue.Name
+		}
+		if !date.Settings().IsPast() {
+			heads = append(heads, head)
+		}
+	}
+	return heads
+}

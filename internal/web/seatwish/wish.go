@@ -16,7 +16,7 @@ import (
 
 // Wish asks for the best tickets, seats or standing places, that meet all its conditions.
 type Wish struct {
-	Count       int  `json:"count"`
+	Count       int  `json:"count,omitempty"`       // needed unless there are tickets
 	Wheelchairs int  `json:"wheelchairs,omitempty"` // how many of the tickets are wheelchair spaces
 	AllowSplit  bool `json:"allow_split,omitempty"` // accept seats that are not adjacent
 	// The most that one ticket may cost, with fees and tax; 0 means no limit.
@@ -24,10 +24,84 @@ type Wish struct {
 	// At most 7 sections, in order of preference; none means any.
 	Sections   []int `json:"sections,omitempty"`
 	OrAnywhere bool  `json:"or_anywhere,omitempty"` // if none of the sections has the tickets, take any other
+	// Places in sections without numbered seats, all or none, instead of the fields above.
+	Tickets []Kind `json:"tickets,omitempty"`
+	// At most 7 names of the show's dates, in order of preference; none means the event that is asked.
+	Dates     []string `json:"dates,omitempty"`
+	OrAnyDate bool     `json:"or_any_date,omitempty"` // if none of them has the tickets, take another date of the waiting room
 }
 
-// Selection validates the wish, and converts it for the client. An error names the JSON field.
-func (w *Wish) Selection() (out client.IndexWish, err error) {
+// Kind asks for places in one section without numbered seats.
+type Kind struct {
+	Section int `json:"section"`
+	Count   int `json:"count"`
+}
+
+// DatesMax limits Wish.Dates.
+const DatesMax = 7
+
+// TicketCount returns how many tickets the wish is for.
+func (w *Wish) TicketCount() int {
+	count := w.Count
+	for _, kind := range w.Tickets {
+		count += kind.Count
+	}
+	return count
+}
+
+// Selections validates the wish, and converts it for the client. An error names the JSON field.
+func (w *Wish) Selections() (list client.IndexSelections, err error) {
+	isNoName := func(name string) bool {
+		return name == "" || len(name) > holdfast.NameBytesMax || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-") != ""
+	}
+	switch {
+	case len(w.Dates) > DatesMax || slices.ContainsFunc(w.Dates, isNoName):
+		return list, apierror.Invalid("wish.dates", "give the names of at most %d dates", DatesMax)
+	case len(w.Tickets) == 0:
+		wish, err := w.selection()
+		list.AddWish(wish)
+		return list, err
+	case w.Count != 0 || w.Wheelchairs != 0 || w.PriceMaxMinor != 0 || len(w.Sections) > 0:
+		return list, apierror.Invalid("wish.tickets", "only dates can go with them")
+	case len(w.Tickets) > wishSectionsMax:
+		return list, apierror.Invalid("wish.tickets", "%d kinds were given; give at most %d", len(w.Tickets), wishSectionsMax)
+	}
+	for _, kind := range w.Tickets {
+		if kind.Count < 1 || kind.Count > holdfast.UnitsPerHoldMax || kind.Section < 0 || kind.Section >= int(holdfast.AnySection) {
+			return list, apierror.Invalid("wish.tickets", "each needs a section, and a count of 1 to %d", holdfast.UnitsPerHoldMax)
+		}
+		list.AddGeneral(uint8(kind.Count), holdfast.SectionIndex(kind.Section))
+	}
+	return list, nil
+}
+
+// On returns a valid wish with the numbers that its sections have on another date. ok is false if that date has none of
+// the sections that the wish insists on.
+func (w Wish) On(from, to *eventspec.Spec) (_ Wish, ok bool) {
+	find := func(section int) int {
+		if section >= len(from.Sections) {
+			return -1
+		}
+		return slices.IndexFunc(to.Sections, func(s eventspec.Section) bool { return s.Name == from.Sections[section].Name })
+	}
+	wanted := w.Sections
+	w.Sections = nil
+	for _, section := range wanted {
+		if at := find(section); at >= 0 {
+			w.Sections = append(w.Sections, at)
+		}
+	}
+	w.Tickets = slices.Clone(w.Tickets)
+	for i, kind := range w.Tickets {
+		w.Tickets[i].Section = find(kind.Section)
+		if w.Tickets[i].Section < 0 {
+			return w, false
+		}
+	}
+	return w, len(wanted) == 0 || len(w.Sections) > 0 || w.OrAnywhere
+}
+
+func (w *Wish) selection() (out client.IndexWish, err error) {
 	switch {
 	case w.Count < 1 || w.Count > holdfast.UnitsPerHoldMax:
 		return out, apierror.Invalid("wish.count", "the count is %d, but must be 1 to %d",
@@ -79,11 +153,21 @@ func Choices(choices []holdfast.WishChoice) (out []Choice) {
 }
 
 // Text returns the wish as numbers between dots: count, wheelchairs, split, highest price, anywhere, and the sections.
+// Each kind of ticket follows as "~2x3", with the count last, each date as "~@name", and any date as "~@".
 func (w *Wish) Text() string {
 	bit := map[bool]int{true: 1}
 	text := fmt.Sprintf("%d.%d.%d.%d.%d", w.Count, w.Wheelchairs, bit[w.AllowSplit], w.PriceMaxMinor, bit[w.OrAnywhere])
 	for _, section := range w.Sections {
 		text += "." + strconv.Itoa(section)
+	}
+	for _, kind := range w.Tickets {
+		text += fmt.Sprintf("~%dx%d", kind.Section, kind.Count)
+	}
+	for _, date := range w.Dates {
+		text += "~@" + date
+	}
+	if w.OrAnyDate {
+		text += "~@"
 	}
 	return text
 }
@@ -91,7 +175,8 @@ func (w *Wish) Text() string {
 // Parse reverses Wish.Text. It returns nil unless text is a valid wish for the event.
 func Parse(text string, spec *eventspec.Spec) *Wish {
 	var n []int
-	for field := range strings.SplitSeq(text, ".") {
+	parts := strings.Split(text, "~")
+	for field := range strings.SplitSeq(parts[0], ".") {
 		number, err := strconv.Atoi(field)
 		if err != nil {
 			return nil
@@ -104,7 +189,19 @@ func Parse(text string, spec *eventspec.Spec) *Wish {
 	w := &Wish{Count: n[0], Wheelchairs: n[1], AllowSplit: n[2] != 0, PriceMaxMinor: int64(n[3]),
 		OrAnywhere: n[4] != 0, Sections: n[5:]}
 	unknown := func(section int) bool { return section >= len(spec.Sections) }
-	if _, err := w.Selection(); err != nil || slices.ContainsFunc(w.Sections, unknown) {
+	for _, part := range parts[1:] {
+		var kind Kind
+		if date, isDate := strings.CutPrefix(part, "@"); isDate && date == "" {
+			w.OrAnyDate = true
+		} else if isDate {
+			w.Dates = append(w.Dates, date)
+		} else if _, err := fmt.Sscanf(part, "%dx%d", &kind.Section, &kind.Count); err != nil || unknown(kind.Section) {
+			return nil
+		} else {
+			w.Tickets = append(w.Tickets, kind)
+		}
+	}
+	if _, err := w.Selections(); err != nil || slices.ContainsFunc(w.Sections, unknown) {
 		return nil
 	}
 	return w

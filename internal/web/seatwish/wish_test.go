@@ -28,10 +28,10 @@ func TestEachLimitOfAWishIsExact(t *testing.T) {
 		{seatwish.Wish{Count: 1, Sections: []int{lastSection}}, seatwish.Wish{Count: 1, Sections: []int{lastSection + 1}},
 			"no section"},
 	} {
-		if _, err := c.good.Selection(); err != nil {
+		if _, err := c.good.Selections(); err != nil {
 			t.Errorf("%+v: %v", c.good, err)
 		}
-		if _, err := c.bad.Selection(); err == nil || !strings.Contains(err.Error(), c.says) {
+		if _, err := c.bad.Selections(); err == nil || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%+v: %v, want an error about %q", c.bad, err, c.says)
 		}
 	}
@@ -47,8 +47,10 @@ func TestAnywhereComesAfterTheNamedSections(t *testing.T) {
 		{seatwish.Wish{OrAnywhere: true}, nil},
 	} {
 		c.wish.Count = 3
-		got, err := c.wish.Selection()
-		if err != nil || !reflect.DeepEqual(got, client.IndexWish{Count: 3, Sections: c.want}) {
+		var want client.IndexSelections
+		want.AddWish(client.IndexWish{Count: 3, Sections: c.want})
+		got, err := c.wish.Selections()
+		if err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%+v gives %+v, %v", c.wish, got, err)
 		}
 	}

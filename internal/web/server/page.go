@@ -37,7 +37,7 @@ type PageRequest struct {
 func (r *Request) NewPage() *PageRequest {
 	p := &PageRequest{Request: r, Locale: r.Language()}
 	if r.Event != nil {
-		p.View = r.Event.View(r.server.cfg.Now())
+		p.View = r.eventView()
 	}
 	p.IsFirstVisit = !r.Visitor.HasSecret && r.Visitor.Account.Kind == eventspec.Anonymous && r.CookieValue(CookieTab) == ""
 	r.EnsureSecret()

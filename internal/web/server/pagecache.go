@@ -19,11 +19,11 @@ import (
 func (r *Request) SharedPage(subpath string, l *locale.Locale, render func(*PageRequest, io.Writer) error) error {
 	response, err := r.Event.Pages.Get(l.Tag+subpath, func() (httpcache.Response, error) {
 		get := &http.Request{Method: http.MethodGet, URL: &url.URL{Path: "/e/" + r.Event.Ref.Name + subpath}}
-		blank := &Request{Request: get.WithContext(r.Context()), server: r.server, Event: r.Event}
+		blank := &Request{Request: get.WithContext(r.Context()), server: r.server, Event: r.Event, Date: r.Date}
 		p := &PageRequest{
 			Request:      blank,
 			Locale:       l,
-			View:         r.Event.View(r.server.cfg.Now()),
+			View:         r.eventView(),
 			IsFirstVisit: true,
 			Frame: page.Frame{
 				Locale:    l,

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"net/netip"
@@ -28,6 +29,8 @@ type Request struct {
 	// Event is the event that the URL path refers to, either by name or through one of its holds or orders. It is nil
 	// if the path refers to no event.
 	Event *eventcache.Event
+	// Date is set if the request is for the waiting room. It is the event that the request names, and Event is its room.
+	Date *eventcache.Event
 	// SessionRecord is what the waiting room has read about the visitor for this request, or nil.
 	SessionRecord *holdfast.Visitor
 }
@@ -79,4 +82,19 @@ func IsPage(r *http.Request) bool {
 		}
 	}
 	return true
+}
+
+// InRoom returns the request as one for its event's waiting room: see eventcache.Event.Room.
+func (r Request) InRoom() *Request {
+	r.Date = cmp.Or(r.Date, r.Event)
+	r.Event = r.Event.Room()
+	return &r
+}
+
+// eventView returns the state of the request's event, or of its waiting room.
+func (r *Request) eventView() eventcache.View {
+	if r.Date != nil {
+		return r.Event.RoomView(r.Now())
+	}
+	return r.Event.View(r.Now())
 }

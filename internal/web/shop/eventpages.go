@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -22,15 +23,19 @@ import (
 
 // This file serves an event's page.
 
-// redirectToNextDate answers a request for the page of a show. It reports whether a show of this name has a date to come.
-func (s *Service) redirectToNextDate(r *server.Request, show string) bool {
+// redirectToShow answers a request for the address of a show: with the list of its dates or, if only one is to come, with
+// that date. It reports whether a show of this name has a date to come.
+func (s *Service) redirectToShow(r *server.Request, show string) bool {
 	index, err := s.programmes(r.Context())
 	if err != nil {
 		return false
 	}
-	for _, date := range index.datesOf[show] {
+	for i, date := range index.datesOf[show] {
 		if e, err := s.cfg.Events.Get(r.Context(), date.Name); err == nil && !e.Settings().IsPast() {
 			next := url.URL{Path: "/e/" + date.Name, RawQuery: r.URL.RawQuery}
+			if i+1 < len(index.datesOf[show]) {
+				next.Path += "/dates"
+			}
 			http.Redirect(r.Writer, r.Request, next.String(), http.StatusFound)
 			return true
 		}
@@ -41,7 +46,7 @@ func (s *Service) redirectToNextDate(r *server.Request, show string) bool {
 func (s *Service) eventPage(r *server.Request) error {
 	// An event that has got further dates has the name of its show. Only ?date=this asks for the date itself.
 	e := r.Event.Settings()
-	if e.IsPast() && e.Name == e.Spec.ShowName() && !r.URL.Query().Has("date") && s.redirectToNextDate(r, e.Name) {
+	if e.IsPast() && e.Name == e.Spec.ShowName() && !r.URL.Query().Has("date") && s.redirectToShow(r, e.Name) {
 		return nil
 	}
 	if isNewcomer(r) && r.Event.ArrivalSpike.Record(s.cfg.Now()) {
@@ -59,7 +64,7 @@ func (s *Service) eventPage(r *server.Request) error {
 		return p.Render(http.StatusOK, func(w io.Writer) error { return render(w, p.Frame) })
 	}
 	join := &v.Join
-	return p.RenderVariant(fmt.Sprint(v.InQueue, v.Admitted, v.NeedsCode, join.NeedsMail, join.NeedsAccount), render)
+	return p.RenderVariant(fmt.Sprint(v.InQueue, v.Admitted, v.NeedsCode, join.NeedsMail, join.NeedsAccount, join.WalkIn), render)
 }
 
 // isNewcomer reports whether the request can be answered with the shared, cached copy of the event page. The visitor
@@ -86,7 +91,7 @@ func (s *Service) personalEventView(p *server.PageRequest) page.EventView {
 	} else if v.HasQueue {
 		v.Join = s.cfg.Queue.JoinFormView(p)
 	}
-	v.NoWaitlist = !s.mayJoinWaitlist(v.InQueue)
+	v.NoWaitlist = !s.mayJoinWaitlist(p, v.InQueue)
 	if h, ok := s.OpenHold(p); ok {
 		v.Hold = present.Hold(p, h)
 		ShowTimer(p, h, queue.Status{})
@@ -144,7 +149,9 @@ func (s *Service) calendarFile(r *server.Request) error {
 	view := r.Event.Summary(s.cfg.Now())
 	address := s.cfg.PublicURL + "/e/" + url.PathEscape(r.Event.Ref.Name)
 	l := r.Language()
-	file := eventinfo.Calendar(r.LookUpBrand().Spec(l, &view.Event.Spec), address, view.Event.Version, s.cfg.Now(), l)
+	days, _ := strconv.ParseUint(r.FormValue("days"), 10, holdfast.DaysMax) // a holdfast.DaySet; anything else means all
+	spec := eventinfo.OnDays(r.LookUpBrand().Spec(l, &view.Event.Spec), holdfast.DaySet(days))
+	file := eventinfo.Calendar(spec, address, view.Event.Version, s.cfg.Now(), l)
 	if file == nil {
 		return apierror.NotFound("calendar entry")
 	}

@@ -113,7 +113,7 @@ func (s *Service) createHold(r *server.Request, ref client.HoldRef) error {
 			return err
 		}
 	}
-	hold, err := s.holdSeats(r, ref, &body)
+	hold, err := s.holdOnDates(r, ref, &body)
 	if err != nil {
 		return err
 	}
@@ -158,10 +158,10 @@ func (s *Service) sendClaim(r *server.Request, ref client.HoldRef, claim client.
 		hold, err = s.cfg.Checkout.Swap(r.Context(), ref, claim, code)
 	}
 	if !errors.Is(err, holdfast.Invalid) {
-		r.Event.HoldLatencies.Record(began)
+		r.Event.Room().HoldLatencies.Record(began)
 	}
 	if err == nil {
-		r.Event.HoldLatencies.RecordSuccess(began)
+		r.Event.Room().HoldLatencies.RecordSuccess(began)
 	}
 	return hold, err
 }
@@ -176,7 +176,7 @@ func (body *CreateHoldRequest) seatCount() int {
 		n += g.Count
 	}
 	if body.Wish != nil {
-		n += body.Wish.Count
+		n += body.Wish.TicketCount()
 	}
 	return n
 }
@@ -210,9 +210,7 @@ func (body *CreateHoldRequest) selections() (list client.IndexSelections, err er
 		if body.Best != nil || len(body.Seats) > 0 || body.General != nil || body.Accessible {
 			return list, apierror.Invalid("wish", "only extras and a code can go with it")
 		}
-		wish, err := body.Wish.Selection()
-		list.AddWish(wish)
-		return list, err
+		return body.Wish.Selections()
 	}
 	if body.Best != nil {
 		best, err := body.Best.validate()

@@ -28,8 +28,9 @@ func (s *Service) Routes() (routes server.Routes) {
 		Pattern:        "GET /e/{event}",
 		Class:          overload.Arrival,
 		Handler:        s.eventPage,
-		OnUnknownEvent: s.redirectToNextDate,
+		OnUnknownEvent: s.redirectToShow,
 	})
+	routes.Add("GET /e/{event}/dates", overload.Viewer, server.Page(s.showPage))
 	routes.Add("GET /e/{event}/calendar.ics", overload.Arrival, s.calendarFile)
 	routes.Add("GET /e/{event}/picture", overload.Arrival, s.pictureFile)
 	routes.Add("POST /e/{event}/code", overload.Arrival, server.Form(s.codeForm))

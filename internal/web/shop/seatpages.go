@@ -38,10 +38,13 @@ func (s *Service) seatsPage(p *server.PageRequest) error {
 		_, _, _ = s.cfg.Queue.ReportActivity(p.Request)
 	}
 	session := s.cfg.Queue.SessionOrNone(p)
+	if !session.Hold.IsZero() && session.Hold.Event() != p.Event.Ref.ID && !p.View.Event.Spec.HoldRules.ManyOpenHolds {
+		return p.Redirect("/dates") // it offers to pay for the other date's seats, or to release them
+	}
 	v := page.SeatsView{Request: seatRequest(p.Request), ReadOnly: p.View.Event.Spec.Queue.Enabled &&
 		session.State != holdfast.EntryAdmitted && session.State != holdfast.EntryOffered}
 	v.Nearest = nearestChoices(p)
-	v.NoWaitlist = !s.mayJoinWaitlist(p.View.Event.Spec.Queue.Enabled && !v.ReadOnly)
+	v.NoWaitlist = !s.mayJoinWaitlist(p, p.View.Event.Spec.Queue.Enabled && !v.ReadOnly)
 	h, held := s.OpenHold(p)
 	if !held {
 		h = holdfast.Hold{}
@@ -62,6 +65,7 @@ func (s *Service) seatsPage(p *server.PageRequest) error {
 func completeSeatsView(p *server.PageRequest, v page.SeatsView, held holdfast.Hold, frame page.Frame) page.SeatsView {
 	spec := &p.View.Event.Spec
 	v.Frame = frame
+	v.SeveralDates = p.Event.SharesRoom()
 	v.Event = present.EventHead(p)
 	v.Sale = present.CurrentSale(p)
 	v.Tiers = present.Tiers(p)
@@ -223,7 +227,7 @@ func (s *Service) holdForm(p *server.PageRequest) error {
 		p.SetNotice(page.NoticeRefusal, p.Locale.Text("No seats match. Try fewer tickets or another price."))
 		return p.Redirect("/seats" + seatQuery(p.Request))
 	// With a waiting room, only a visitor who has a queue entry gets this answer.
-	case errors.Is(err, holdfast.SoldOut) && s.mayJoinWaitlist(p.View.Event.Spec.Queue.Enabled):
+	case errors.Is(err, holdfast.SoldOut) && s.mayJoinWaitlist(p, p.View.Event.Spec.Queue.Enabled):
 		return p.RedirectError(err, "/waitlist"+seatQuery(p.Request))
 	case err != nil && isList:
 		return p.RedirectError(err, "/seats"+countsQuery(counts))
@@ -260,6 +264,9 @@ func (s *Service) releaseForm(p *server.PageRequest) error {
 		return p.RedirectError(err, "/checkout")
 	}
 	p.SetNotice(page.NoticeSuccess, p.Locale.Text("Your seats were released. Nothing was charged."))
+	if p.PostFormValue("then") == "dates" {
+		return p.Redirect("/dates")
+	}
 	return p.Redirect("/seats")
 }
 

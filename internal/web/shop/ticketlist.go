@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/present"
 	"github.com/holdfast-db/holdfast/internal/web/server"
@@ -20,11 +21,13 @@ func countField(section holdfast.SectionIndex) string { return fmt.Sprint("ticke
 func ticketKinds(p *server.PageRequest, v *page.SeatsView, held holdfast.Hold) (kinds []page.TicketKind) {
 	typed := typedCounts(p.URL.Query(), v.Sections)
 	own := heldBySection(p, held)
+	spec := &p.View.Event.Spec
 	for _, section := range v.Sections {
 		kind := page.TicketKind{Section: section, Field: countField(section.Index), Count: len(own[section.Index])}
 		if at := slices.IndexFunc(v.Tiers, func(t page.Tier) bool { return t.Index == section.Tier }); at >= 0 {
 			kind.Category = v.Tiers[at]
 		}
+		kind.Days = eventinfo.Days(spec, spec.Tiers[section.Tier].DaysOf(len(spec.Days)))
 		kind.Max = min(v.PerHold, kind.Count+section.Free)
 		if v.AcceptsCode { // a code can open places that are not on public sale
 			kind.Max = v.PerHold

@@ -47,6 +47,10 @@ const waitlistJoinsPerMinute = 10
 // never joined the queue has no token. In that case the result's token is empty except for Key, which is derived from
 // the visitor's identity.
 func (s *Service) waitlistVisitor(r *server.Request) (queuehttp.Entry, error) {
+	if r.Event.Room() != r.Event { // a date that uses another's queue makes its offers only by mail
+		key, err := s.cfg.Queue.BuyerKey(r)
+		return queuehttp.Entry{Token: queue.Token{Key: key}}, err
+	}
 	entry, err := s.cfg.Queue.OwnEntry(r)
 	if errors.Is(err, signin.ErrTokenMissing) && entry.TokenText == "" {
 		entry.Token.Key, err = s.cfg.SignIn.QueueKey(r)
@@ -219,8 +223,10 @@ func (s *Service) removeFromWaitlist(r *server.Request, entry *queuehttp.Entry) 
 // waitlistPageVisitor identifies the visitor who requests a waitlist page, normally by their queue token. If the
 // visitor never joined the queue, only token.Key is set in the result.
 func (s *Service) waitlistPageVisitor(p *server.PageRequest) (queuehttp.Entry, error) {
-	if entry, ok := s.cfg.Queue.RenewedEntry(p); ok {
-		return entry, nil
+	if p.Event.Room() == p.Event {
+		if entry, ok := s.cfg.Queue.RenewedEntry(p); ok {
+			return entry, nil
+		}
 	}
 	key, err := s.cfg.SignIn.QueueKey(p.Request)
 	return queuehttp.Entry{Token: queue.Token{Key: key}}, err
@@ -238,7 +244,7 @@ func (s *Service) waitlistPage(p *server.PageRequest) error {
 		v.Length = int(p.View.Queue.Waitlisted)
 	}
 	entry, err := s.waitlistPageVisitor(p)
-	v.Joinable = v.Sale.State != holdfast.SaleClosed && s.mayJoinWaitlist(entry.TokenText != "")
+	v.Joinable = v.Sale.State != holdfast.SaleClosed && s.mayJoinWaitlist(p, entry.TokenText != "")
 	if err == nil && !p.IsFirstVisit {
 		if record, err := queue.ReadVisitor(p.Context(), s.cfg.Client, p.Event.Ref, entry.Token.Key.Buyer()); err == nil {
 			v.Joined = record.Waitlisted
@@ -286,4 +292,6 @@ func (s *Service) waitlistForm(p *server.PageRequest) error {
 func (s *Service) canMailOffers() bool { return s.cfg.Mailer.CanSend() && s.cfg.Persons != nil }
 
 // mayJoinWaitlist reports whether a visitor could learn of an offer: by mail, or else on the page of the waiting room.
-func (s *Service) mayJoinWaitlist(hasQueueEntry bool) bool { return hasQueueEntry || s.canMailOffers() }
+func (s *Service) mayJoinWaitlist(p *server.PageRequest, hasQueueEntry bool) bool {
+	return hasQueueEntry && p.Event.Room() == p.Event || s.canMailOffers()
+}

@@ -31,7 +31,7 @@ func (s *Service) holdWish(p *server.PageRequest, w *seatwish.Wish, replace bool
 		ref.Hold = h.ID
 	}
 	if err == nil && (replace || !held) {
-		h, err = s.holdSeats(p.Request, ref, &CreateHoldRequest{Wish: w})
+		h, err = s.holdOnDates(p.Request, ref, &CreateHoldRequest{Wish: w})
 	}
 	refusal, refused := errors.AsType[*holdfast.Refusal](err)
 	switch status, _ := server.HTTPError(err); {
@@ -39,6 +39,14 @@ func (s *Service) holdWish(p *server.PageRequest, w *seatwish.Wish, replace bool
 		queuehttp.DropSavedWish(p)
 		p.SetCookie(CookieHold, h.ID.String(), server.VisitorLife)
 		return p.Redirect("/checkout")
+	case refused && refusal.Outcome == holdfast.BuyerHasHold && p.Event.SharesRoom():
+		return p.Redirect("/dates")
+	case isUnmet(err) && namesDates(w):
+		queuehttp.DropSavedWish(p)
+		return p.Redirect("/dates?" + choicesField)
+	case isUnmet(err) && len(w.Tickets) > 0:
+		queuehttp.DropSavedWish(p)
+		return p.Redirect("/seats?" + choicesField)
 	case refused && refusal.Outcome == holdfast.BuyerHasHold: // another tab was faster
 		return p.Redirect("/checkout")
 	case refused && (refusal.Outcome == holdfast.WishUnmet || len(refusal.Choices) > 0):
@@ -67,7 +75,7 @@ func nearestChoices(p *server.PageRequest) *page.Nearest {
 	}
 	for text := range strings.SplitSeq(query.Get(choicesField), "_") {
 		w := seatwish.Parse(text, &p.View.Event.Spec)
-		if w == nil || len(w.Sections) > 1 || w.OrAnywhere || len(nearest.Choices) == holdfast.WishChoicesMax {
+		if w == nil || w.Count == 0 || len(w.Sections) > 1 || w.OrAnywhere || len(nearest.Choices) == holdfast.WishChoicesMax {
 			continue
 		}
 		c := page.Choice{

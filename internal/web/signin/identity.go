@@ -71,7 +71,7 @@ func (s *Service) QueueKey(r *server.Request) (holdfast.QueueKey, error) {
 	if !v.HasSecret {
 		return holdfast.QueueKey{}, ErrTokenMissing
 	}
-	return AnonymousKey(v, event.Ref.ID, event.FirstDate()), nil
+	return AnonymousKey(v, event.Room().Ref.ID, event.FirstDate()), nil
 }
 
 // AccountKey returns the key that identifies a signed-in visitor in an event's queue.

@@ -15,7 +15,7 @@ import (
 func TestScriptsWithoutFaults(t *testing.T) {
 	cluster := clienttest.New(clienttest.Config{Shards: 2})
 	defer cluster.Close()
-	env := &Env{Client: cluster.Client(identity.Operator), Began: time.Now(), Shards: 2}
+	env := &Env{Client: cluster.Client(identity.Operator), Began: time.Now(), Shards: 2, AdvanceQueue: cluster.AdvanceQueue}
 	for _, w := range []Workload{wholeShards, eventLife, pairs} {
 		job, err := w.Start(t.Context(), env)
 		if err != nil {

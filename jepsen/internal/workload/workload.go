@@ -67,6 +67,8 @@ type Env struct {
 	// Members maps each member's name to its client address, for requests to one specific member.
 	Members     map[string]string
 	DialOptions []grpc.DialOption // for connections to Members
+	// AdvanceQueue calls visitors in a cluster whose leaders do not. It is nil otherwise.
+	AdvanceQueue func(event holdfast.EventRef, count int)
 	// Stop is an optional channel. Closing it ends the clients early.
 	Stop <-chan struct{}
 }

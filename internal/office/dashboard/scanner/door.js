@@ -78,7 +78,8 @@ export class Door extends EventTarget {
     const response = asked && await this.#call("POST", "/scans", request);
     if (response?.ok) {
       Object.assign(scan, { answer: response.body, sentAt: this.now() });
-      if (scan.answer.passes && this.attendance && !request.vouchers) this.attendance.inside += request.out ? -1 : 1;
+      const isVoucher = this.#tickets.get(scan.answer.ticket)?.voucher ?? request.vouchers;
+      if (scan.answer.passes && this.attendance && !isVoucher) this.attendance.inside += request.out ? -1 : 1;
     } else if (response) {
       return { ...scan, answer: { verdict: "error", message: response.body.error.message } };
     } else {
@@ -111,7 +112,7 @@ export class Door extends EventTarget {
   }
 
   // #ticket returns what the list says of a ticket, corrected by this device's scans that the list cannot know.
-  #ticket(name) {
+  #ticket(name, isVoucher) {
     const t = { ticket: name, ...this.#tickets.get(name) };
     for (const scan of this.scans) {
       if (scan.answer.ticket !== name || this.#listKnows(scan)) continue;
@@ -126,21 +127,29 @@ export class Door extends EventTarget {
         t.refusal = scan.answer.verdict;
       }
     }
+    const daily = t.days || !t.seat && !isVoucher;
+    if (daily && this.#dayAt(t.since * 1000) !== this.#dayAt(this.now())) t.door = undefined;
     return t;
   }
+
+  #dayAt(ms) { return this.list?.day_ends?.filter((end) => Date.parse(end) <= ms).length ?? 0; }
+
+  // entrance returns what the event says about the door with this name, or nothing.
+  entrance(name) { return this.list?.entrances?.find((other) => other.name.toLowerCase() === name.toLowerCase()); }
 
   // The margin covers the error of this device's clock.
   #listKnows(scan) { return !scan.todo && (scan.sentAt ?? scan.at) + 5000 < Date.parse(this.list?.at); }
 
   async #decide(scan, codes) {
     if (!this.list) return { verdict: "error", message: "there is no network and no offline list" };
-    const { ticket, out, vouchers } = scan.request;
+    const { ticket, door, out, vouchers } = scan.request;
     const code = codes && await this.#verify(codes.map(parse));
     if (codes && !code) return { verdict: this.keys ? "invalid" : "unknown" };
     if (code && code.event !== this.list.event) return { verdict: "wrong_event" };
-    const t = this.#ticket(code?.ticket ?? ticket);
+    const t = this.#ticket(code?.ticket ?? ticket, code?.voucher);
     scan.version = code?.version;
-    const verdict = verdictOf(t, code, { out, vouchers, over: scan.at >= Date.parse(this.list.ends) });
+    const verdict = verdictOf(t, code, { out, vouchers, admits: this.entrance(door)?.tiers, day: this.#dayAt(scan.at),
+      over: scan.at >= Date.parse(this.list.ends) });
     const answer = { verdict, ticket: t.ticket, offline: true, unlisted: !t.seat };
     if (verdict !== "unknown" && !(code?.version > (t.version ?? 0))) answer.seat = t.seat;
     if (verdict === "already_in") Object.assign(answer, { other_door: t.door, other_at: new Date(t.since * 1000) });

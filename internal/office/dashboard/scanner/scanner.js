@@ -8,7 +8,8 @@ const verdicts = { ...JSON.parse(document.body.dataset.verdicts), error: { Title
 const door = new Door(document.body.dataset.event);
 const started = door.start();
 
-const tones = { welcome: "good", goodbye: "out", already_in: "warn", not_in: "warn", voucher: "warn", not_voucher: "warn" };
+const tones = { welcome: "good", goodbye: "out", already_in: "warn", not_in: "warn", voucher: "warn", not_voucher: "warn",
+  wrong_door: "warn" };
 const toneOf = (verdict) => tones[verdict] ?? "bad";
 const titleOf = (verdict) => verdicts[verdict]?.Title ?? verdict;
 const join = (...parts) => parts.filter(Boolean).join(" · ");
@@ -42,7 +43,7 @@ function announce({ answer }) {
   if (answer.verdict === "already_in" && answer.other_door) {
     detail = `Entered at ${answer.other_door}, ${clock(answer.other_at)}`;
   } else if (answer.verdict === "welcome" && answer.unlisted) {
-    detail = "Newer than the offline list";
+    detail = join("Newer than the offline list", door.list.day_ends && "look at its days");
   }
   const unpaid = answer.verdict === "welcome" && answer.invoice_open;
   if (unpaid) detail = "The guest may enter. Tell the box office.";
@@ -56,7 +57,7 @@ function announce({ answer }) {
 
 function showReady() {
   show("idle", $("#out").checked ? "Scanning out" : "Ready", "",
-    `Show a ${$("#vouchers").checked ? "voucher" : "ticket"} to the scanner.`);
+    $("#door").selectedOptions?.[0].dataset.takes || `Show a ${$("#vouchers").checked ? "voucher" : "ticket"} to the scanner.`);
 }
 
 function show(tone, title, seat = "", detail = "") {
@@ -195,8 +196,9 @@ function render() {
   $("#signed-out").hidden = state !== "signed-out";
   $("#no-storage").hidden = door.canStore;
   $("#no-signatures").hidden = !isSecureContext || !list || door.keys !== null;
+  const today = attendance?.days?.find((day) => day.today);
   $("#inside").textContent = attendance && state === "online"
-    ? `${count(attendance.inside)} of ${count(attendance.tickets)} inside` : "";
+    ? join(today?.name, `${count(attendance.inside)} of ${count((today ?? attendance).tickets)} inside`) : "";
   if (list) $("#list-state").textContent = `Offline list: ${count(list.tickets.length)} tickets, from ${clock(list.at)}.`;
 
   fill("#recent", door.scans.slice(-10).reverse().map((scan) => {
@@ -235,7 +237,11 @@ function remember(name, value) {
 }
 
 $("#door").value = remember("door") ?? $("#door").value;
-$("#door").onchange = () => remember("door", doorName());
+if ($("#door").selectedIndex < 0) $("#door").selectedIndex = 0; // it was a door of another event
+$("#door").onchange = () => {
+  remember("door", doorName());
+  showReady();
+};
 for (const name of ["sound", "vouchers"]) {
   $("#" + name).checked = remember(name) ?? $("#" + name).checked;
   $("#" + name).addEventListener("change", ({ target }) => remember(name, target.checked));

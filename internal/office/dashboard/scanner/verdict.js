@@ -1,10 +1,13 @@
 // The rule by which a door decides without a network. It is DoorTicket.Verdict in Go, and a test runs both on one table.
 
 // verdictOf decides a scan of the right event. t is the ticket as the offline list has it; it has no seat if the list lacks
-// it. code is what was read, or nothing if staff have chosen the ticket by hand. over says that the event has ended.
-export function verdictOf(t, code, { out, vouchers, over }) {
-  if (t.seat ? code && code.check !== t.check : !code) return "unknown";
-  if (Boolean(code?.voucher ?? t.voucher) !== vouchers) return vouchers ? "not_voucher" : "voucher";
+// it. code is what was read, or nothing if staff have chosen the ticket by hand. over says that the event has ended. admits
+// lists the door's tiers, if it is for certain ones, and day is the number of the event's current day.
+export function verdictOf(t, code, { out, vouchers, admits, day, over }) {
+  if (t.seat ? code && code.check !== t.check : !code || admits) return "unknown";
+  if (!admits && Boolean(code?.voucher ?? t.voucher) !== vouchers) return vouchers ? "not_voucher" : "voucher";
+  if (admits && !admits.includes(t.tier ?? 0) && (!out || t.voucher)) return "wrong_door";
+  if (!out && t.days && !t.days.includes(day)) return over ? "event_over" : "wrong_day";
   if (code?.version < t.passed_on_version) return "passed_on";
   if (code?.version < t.version) return "replaced";
   if (out && (t.door || !t.refusal)) return "goodbye"; // the guest may have entered at another door

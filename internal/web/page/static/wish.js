@@ -22,8 +22,10 @@ export function store(value) {
 
 function read(form) {
   const f = new FormData(form), wheelchairs = Number(f.get('wheelchairs')), sections = [...f.getAll('section'), ''];
-  return {
-    count: Math.max(f.get('count'), wheelchairs), wheelchairs, allow_split: !f.has('together'), price_max_minor: Number(f.get('price')),
+  const dates = f.getAll('date').filter(Boolean), when = f.has('date') && { dates, or_any_date: f.has('any_date') || !dates.length };
+  const tickets = [...f].filter(([name, n]) => name.startsWith('tickets-') && n > 0).map(([name, n]) => ({ section: Number(name.slice(8)), count: Number(n) }));
+  return !f.has('count') ? { tickets, ...when } : {
+    ...when, count: Math.max(f.get('count'), wheelchairs), wheelchairs, allow_split: !f.has('together'), price_max_minor: Number(f.get('price')),
     sections: sections.slice(0, sections.indexOf('')).map(Number), or_anywhere: f.has('anywhere'),
   };
 }
@@ -35,6 +37,9 @@ export function showWish() {
   if (!form || !w) return;
   const f = form.elements, price = w.price_max_minor || '';
   for (const radio of $$('[name=count]', form)) radio.checked = Number(radio.value) === w.count;
+  $$('select[name=date]', form).forEach((select, i) => { select.value = w.dates?.[i] ?? ''; });
+  for (const { section, count } of w.tickets || []) if (f[`tickets-${section}`]) f[`tickets-${section}`].value = count;
+  if (f.any_date) f.any_date.checked = w.or_any_date;
   if (f.together) f.together.checked = !w.allow_split;
   if (f.anywhere) f.anywhere.checked = w.or_anywhere;
   if (f.wheelchairs) f.wheelchairs.value = w.wheelchairs || '';
@@ -49,7 +54,7 @@ export function showWish() {
 
 function edit(save) {
   draft = read($('#wish'));
-  store(save && { wish: draft, id: newKey(), tries: 0 });
+  store(save && draft.tickets?.length !== 0 && { wish: draft, id: newKey(), tries: 0 });
   showWish();
 }
 
@@ -57,7 +62,7 @@ document.addEventListener('change', e => { if (e.target.closest('#wish')) edit(s
 document.addEventListener('click', e => {
   if (!e.target.matches('#wish button')) return;
   edit(e.target.value === 'save');
-  $(`#wish button:not([value=${e.target.value}])`).focus();
+  $(stored() || e.target.value !== 'save' ? `#wish button:not([value=${e.target.value}])` : '#wish [name^=tickets]').focus();
   if (stored()) announce($('#wish .saved p').textContent);
 });
 addEventListener('storage', showWish);
@@ -78,7 +83,10 @@ export async function claim() {
       continue;
     }
     store(null);
-    if (r.ok || code === 'buyer_has_hold') return `${shop}/checkout`;
+    if (r.ok) return `/e/${r.body.event}/checkout`;
+    if ('dates' in $('#queue').dataset) return `${shop}/dates?choices`;
+    if (code === 'buyer_has_hold') return `${shop}/checkout`;
+    if (saved.wish.tickets) return `${shop}/seats?choices&${saved.wish.tickets.map(k => `tickets-${k.section}=${k.count}`).join('&')}`;
     // internal/web/seatwish/wish.go reads this form of a choice.
     const text = ({ wish: w, price_minor: price }) => [w.count, w.wheelchairs || 0, Number(!!w.allow_split), price, 0, ...w.sections || []].join('.');
     return `${shop}/seats${choices.length || code === 'wish_unmet' ? `?choices=${choices.map(text).join('_')}` : ''}`;

@@ -1,0 +1,88 @@
+package eventfile
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/input/suggest"
+)
+
+// This file reads and writes the days of a festival, and its entrances.
+
+// Day is one day of a festival.
+type Day struct {
+	// What buyers read.
+	Name string `yaml:"name,omitempty" jsonschema:"required" example:"Friday"`
+	// When it starts.
+	Starts Time `yaml:"starts,omitempty" jsonschema:"required" example:"2027-07-02 14:00"`
+	// When it ends, which may be after midnight. From then on, the doors count for the next day.
+	Ends Time `yaml:"ends,omitempty" jsonschema:"required" example:"2027-07-03 03:00"`
+	// How many tickets can be for this day, passes included. Only an event without numbered seats can have it.
+	Capacity uint32 `yaml:"capacity,omitempty" max:"UnitsPerEventMax" default:"no limit" example:"5000"`
+}
+
+// Entrance is a door that scanners can be set to.
+type Entrance struct {
+	// What door staff choose, of at most 32 characters.
+	Name string `yaml:"name,omitempty" jsonschema:"required" example:"Car park"`
+	// The tiers and extras that it takes, and no others. Without them it takes every ticket, and no extra.
+	Admits []string `yaml:"admits,omitempty" example:"[Parking]"`
+}
+
+// readDays needs the tiers and the extras. An event that has days need not have times of its own.
+func (f *reader) readDays(in *Event) {
+	s := &f.spec
+	if len(in.Days) > 0 && len(in.Dates) > 0 {
+		f.addError("days", "a show with dates cannot have days: give each festival a file of its own")
+	}
+	if len(s.Days) > 0 && in.Starts == "" && in.Ends == "" {
+		s.Details.Starts = s.Days[0].Starts
+	}
+	if len(s.Days) > 0 && in.Ends == "" {
+		s.Details.Ends = s.Days[len(s.Days)-1].Ends
+	}
+	for i, t := range in.Tiers {
+		s.Tiers[i].Days = f.daysNamed(t.Days, fmt.Sprintf("tiers[%d].days", i))
+	}
+	for i, x := range in.Extras {
+		s.Tiers[len(s.Tiers)-len(in.Extras)+i].Days = f.daysNamed(x.Days, fmt.Sprintf("extras[%d].days", i))
+	}
+	for i, entrance := range in.Entrances {
+		s.Entrances = append(s.Entrances, entrance.Name)
+		for _, name := range entrance.Admits {
+			if tier := f.tierNamed(name, fmt.Sprintf("entrances[%d].admits", i)); int(tier) < len(s.Tiers) {
+				s.Tiers[tier].Entrances |= 1 << i
+			}
+		}
+	}
+}
+
+func (f *reader) daysNamed(names []string, field string) (days holdfast.DaySet) {
+	known := dayNames(&f.spec, holdfast.FirstDays(holdfast.DaysMax))
+	for _, name := range names {
+		if day := slices.Index(known, name); day >= 0 {
+			days = days.With(day)
+		} else {
+			f.addError(field, "there is no day %q%s", name, suggest.DidYouMean(name, known))
+		}
+	}
+	return days
+}
+
+func dayNames(s *eventspec.Spec, days holdfast.DaySet) (names []string) {
+	for i, day := range s.Days {
+		if days.Has(i) {
+			names = append(names, day.Name)
+		}
+	}
+	return names
+}
+
+func formatEntrances(s *eventspec.Spec) (out []Entrance) {
+	for _, name := range s.Entrances {
+		out = append(out, Entrance{Name: name, Admits: s.AdmittedNames(name)})
+	}
+	return out
+}

@@ -1,0 +1,62 @@
+package demo
+
+import (
+	"context"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+)
+
+// This file treats the event, or all dates of a show, as one sale.
+
+func (d *demonstration) dates() []view.Event { return append([]view.Event{d.event}, d.otherDates...) }
+
+// units returns the number of seats on all dates.
+func (d *demonstration) units() int { return d.spec.Capacity() * (1 + len(d.otherSpecs)) }
+
+// create creates one date, with its picture.
+func (d *demonstration) create(ctx context.Context, spec eventspec.Spec) (view.Event, error) {
+	applied, err := eventplan.Put(ctx, d.client, spec)
+	if err != nil {
+		return view.Event{}, err
+	}
+	if file, err := d.readEvent(); err == nil && file.Picture != nil && spec.Details.Picture.Width > 0 {
+		if err := conn.Of(d.client).Send(ctx, applied.EventRef, &command.PutPicture{Data: file.Picture}); err != nil {
+			return view.Event{}, err
+		}
+	}
+	return d.client.Event(ctx, applied.EventRef)
+}
+
+// drawAndOpen makes the draw, and opens the sale of every date.
+func (d *demonstration) drawAndOpen(ctx context.Context) error {
+	if err := conn.Of(d.client).Send(ctx, d.event.EventRef, &command.Draw{}); err != nil {
+		return err
+	}
+	for _, date := range d.dates() {
+		if err := conn.Of(d.client).Send(ctx, date.EventRef, &command.SetSale{State: holdfast.SaleOpen}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// readSale reads the event, with the totals of all dates.
+func (d *demonstration) readSale(ctx context.Context, opts ...client.ReadOption) (view.Event, error) {
+	e, err := d.client.Event(ctx, d.event.EventRef, opts...)
+	for i := 0; err == nil && i < len(d.otherDates); i++ {
+		var date view.Event
+		date, err = d.client.Event(ctx, d.otherDates[i].EventRef, opts...)
+		e.Total.Free += date.Total.Free
+		e.Total.Held += date.Total.Held
+		e.Total.Paying += date.Total.Paying
+		e.Total.Sold += date.Total.Sold
+		e.Orders += date.Orders
+	}
+	return e, err
+}

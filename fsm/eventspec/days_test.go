@@ -1,0 +1,56 @@
+package eventspec
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// inBerlin returns a local time at which the clocks there are some hours ahead of UTC.
+func inBerlin(local string, ahead time.Duration) LocalTime {
+	wall, _ := time.Parse("2006-01-02 15:04", local)
+	return LocalTime{Local: local, UnixMs: wall.Add(-ahead * time.Hour).UnixMilli()}
+}
+
+func TestALongEventHasANewDayEveryMorning(t *testing.T) {
+	ms := func(local string) int64 { return inBerlin(local, 2).UnixMs }
+	for ends, want := range map[string]holdfast.DayEnds{
+		"2027-07-03 09:00": nil, // one long night
+		"2027-07-04 23:00": {ms("2027-07-03 06:00"), ms("2027-07-04 06:00"), ms("2027-07-04 23:00")},
+		"2027-09-30 18:00": nil, // an exhibition, whose tickets enter once
+	} {
+		s := Spec{Details: Details{Starts: inBerlin("2027-07-02 14:00", 2), Ends: inBerlin(ends, 2)}}
+		if got := s.DayEnds(); !slices.Equal(got, want) {
+			t.Errorf("until %s: %v, want %v", ends, got, want)
+		}
+	}
+}
+
+func TestPostponedDaysKeepTheirHours(t *testing.T) {
+	day := Day{Name: "First", Starts: inBerlin("2027-07-02 14:00", 2), Ends: inBerlin("2027-07-03 04:00", 2)}
+	s := Spec{Details: Details{Starts: day.Starts}, Days: []Day{day}}
+	got := s.DaysAfterPostponement(inBerlin("2027-12-03 15:00", 1))
+	want := Day{Name: "First", Starts: inBerlin("2027-12-03 14:00", 1), Ends: inBerlin("2027-12-04 04:00", 1)}
+	if got[0] != want || s.Days[0] != day {
+		t.Errorf("the day is %+v, and was %+v", got[0], s.Days[0])
+	}
+}
+
+func TestAPassIsAsScarceAsItsFullestDay(t *testing.T) {
+	s := Spec{Days: []Day{{Capacity: 5}, {Capacity: 3}}, Tiers: []Tier{{}, {Days: 0b01}, {Days: 0b10}, {Extra: true, Days: 0b11}}}
+	limits := s.DayLimits()
+	for _, c := range []struct {
+		stock []TierStock
+		want  []int
+	}{
+		{[]TierStock{{Free: 9}, {Free: 4}, {Free: 9}, {Free: 9}}, []int{3, 4, 3, 9}},
+		{[]TierStock{{Free: 9, Taken: 1}, {Free: 9}, {Free: 9, Taken: 2}, {Free: 9, Taken: 9}}, []int{0, 4, 0, 9}},
+		{[]TierStock{{Free: 9, Taken: 2, Returned: 1}, {Free: 9}, {Free: 9}, {}}, []int{1, 2, 0, 0}},
+	} {
+		if got, _ := limits.Available(c.stock); !slices.Equal(got, c.want) {
+			t.Errorf("%+v: %v, want %v", c.stock, got, c.want)
+		}
+	}
+}

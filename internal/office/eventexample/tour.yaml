@@ -1,0 +1,36 @@
+# A tour of six dates. They share one waiting room: one entry, one draw and one position for all.
+name: northern-lights
+title: Northern Lights on Tour
+venue: {name: Harbour Hall, address: "Am Kai 1, 24103 Kiel, Germany", time_zone: Europe/Berlin}
+picture: lighthouse.jpg
+contact: {name: Northern Lights, mail: tickets@example.org}
+description: Six nights along the coast.
+currency: eur
+
+dates:
+  - {starts: 2027-11-05 20:00, prices: {Seats: "69.00"}}   # the opening night has its own price
+  - {starts: 2027-11-06 20:00}
+  - {starts: 2027-11-12 20:00, venue: {name: Old Shipyard, address: "Werftstrasse 2, 18057 Rostock, Germany"}}
+  - {starts: 2027-11-13 20:00, venue: {name: Old Shipyard, address: "Werftstrasse 2, 18057 Rostock, Germany"}}
+  - {starts: 2027-11-19 20:00, venue: {name: Fish Market Hall, address: "Elbufer 9, 22767 Hamburg, Germany"}}
+  - {starts: 2027-11-20 20:00, venue: {name: Fish Market Hall, address: "Elbufer 9, 22767 Hamburg, Germany"}}
+
+queue:
+  opens: 2027-09-10 09:00
+  draw: 2027-09-10 09:55
+  sale: 2027-09-10 10:00
+
+rules: {seats_per_buyer: 6}        # on all dates together
+
+tiers:
+  - {name: Seats, price: "59.00"}
+  - {name: Standing, price: "39.00"}
+sections:
+  - name: Gallery
+    tier: Seats
+    rows: [{rows: A-H, seats: 1-20}]
+  - {name: Floor, tier: Standing, capacity: 200}
+
+checkout:
+  mode: test
+  account: acct_sandbox

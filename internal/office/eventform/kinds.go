@@ -1,0 +1,83 @@
+package eventform
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/eventfile"
+)
+
+// This file has the templates that give a new event more than a hall.
+
+var (
+	festivalTemplate = Option{Value: "festival", Text: "Festival", Note: "Three days, a pass and camping"}
+	tourTemplate     = Option{Value: "tour", Text: "Tour", Note: "Three dates, one waiting room"}
+	newTemplate      = field{key: template.key, label: "Kind of event", kind: tiles, width: 12, get: template.get,
+		options: func(*Form) []Option { return append(slices.Clip(templates), festivalTemplate, tourTemplate) }}
+)
+
+const templateDays = 3
+
+// setUpNewEvent fills a new event from its template.
+func setUpNewEvent(f *Form, file object) {
+	kind := f.typed[template.key]
+	if kind != festivalTemplate.Value && kind != tourTemplate.Value {
+		setHall(f, file)
+		return
+	}
+	starts, err := time.Parse(localTimeLayout, file.text("starts"))
+	if err != nil {
+		f.Fail("starts", "fill this in")
+		setHall(f, file)
+		return
+	}
+	event := festival(starts)
+	if kind == tourTemplate.Value {
+		event = tour(starts, f.size("rows"), f.size("seats"), f.size("balcony"))
+		delete(file, "starts")
+	}
+	parts, err := objectOf(event)
+	if err != nil {
+		f.Fail("", err.Error())
+	}
+	for key, part := range parts {
+		file[key] = part
+	}
+}
+
+const localTimeLayout = "2006-01-02 15:04"
+
+func localTime(t time.Time) eventfile.Time { return eventfile.Time(t.Format(localTimeLayout)) }
+
+func festival(starts time.Time) eventfile.Event {
+	const places = 1000
+	var event eventfile.Event
+	var all []string
+	addKind := func(tier eventfile.Tier) {
+		event.Tiers = append(event.Tiers, tier)
+		event.Sections = append(event.Sections, eventfile.Section{Name: tier.Name, Tier: tier.Name, Capacity: places})
+	}
+	addKind(eventfile.Tier{Name: "Festival pass", Price: "120", Description: "All three days"})
+	for i := range templateDays {
+		day := starts.AddDate(0, 0, i)
+		name := day.Weekday().String()
+		ends := time.Date(day.Year(), day.Month(), day.Day()+1, min(day.Hour(), 4), 0, 0, 0, time.UTC)
+		event.Days = append(event.Days, eventfile.Day{Name: name, Starts: localTime(day), Ends: localTime(ends), Capacity: places})
+		addKind(eventfile.Tier{Name: name + " ticket", Price: "50", Days: []string{name}})
+		all = append(all, name)
+	}
+	event.Extras = []eventfile.Extra{{Name: "Camping", Price: "25", Stock: places / 2, Days: all}}
+	event.Entrances = []eventfile.Entrance{{Name: "Main gate"}, {Name: "Camp site", Admits: []string{"Camping"}}}
+	return event
+}
+
+// tour has a date in each of three weeks. Its waiting room has no times yet.
+func tour(starts time.Time, rows, seats, balcony int) eventfile.Event {
+	event := theatre(rows, seats, balcony)
+	event.Queue = &eventfile.Queue{Ceiling: 500}
+	event.Rules.SeatsPerBuyer = 6
+	for week := range templateDays {
+		event.Dates = append(event.Dates, eventfile.Date{Starts: localTime(starts.AddDate(0, 0, 7*week))})
+	}
+	return event
+}

@@ -1,0 +1,56 @@
+package eventplan_test
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+)
+
+func TestAnEditReachesAllDatesOrNone(t *testing.T) {
+	c := testcluster.New(t, testcluster.Config{}).Client()
+	file, err := eventfile.Parse("show", []byte(`name: hamlet
+title: Before
+currency: eur
+venue: {name: Hall, time_zone: Europe/Berlin}
+tiers: [{name: A, price: 0}]
+sections: [{name: Floor, tier: A, capacity: 5}]
+dates: [{starts: 2091-03-12 19:30}, {starts: 2091-03-13 19:30}, {starts: 2091-03-14 19:30}]
+`))
+	must(t, err)
+	plan := func() []eventplan.Step {
+		steps, _, err := eventplan.Steps(t.Context(), c, file)
+		must(t, err)
+		return steps
+	}
+	wantTitles := func(want string) {
+		t.Helper()
+		for _, step := range plan() {
+			if step.Current.Spec.Title != want {
+				t.Errorf("%s is called %q, want %q", step.Current.Name, step.Current.Spec.Title, want)
+			}
+		}
+	}
+	for _, step := range plan() {
+		_, err := step.Apply(t.Context(), c)
+		must(t, err)
+	}
+
+	last := file.Events()[2]
+	last.Details.Venue.Name = "Park"
+	file.Spec.Title = "After"
+	steps := plan()
+	_, err = eventplan.Put(t.Context(), c, last) // a colleague is faster
+	must(t, err)
+	if changed, err := eventplan.UpdateTogether(t.Context(), c, steps); changed || !errors.Is(err, holdfast.EventChanged) {
+		t.Errorf("the stale edit: %t, %v", changed, err)
+	}
+	wantTitles("Before")
+
+	_, err = eventplan.UpdateTogether(t.Context(), c, plan())
+	must(t, err)
+	wantTitles("After")
+}

@@ -1,0 +1,136 @@
+package refmodel
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file has the days of a festival, and its entrances: see "Days and passes" in docs/reference/rules.md. The model
+// does not know updates or postponements that change the days' times, or the days of a tier.
+
+// daysOf returns the days on each of which a unit's ticket enters.
+func (e *modelEvent) daysOf(u holdfast.SeatIndex) (days holdfast.DaySet) {
+	tier := e.spec.Tiers[e.units[u].tier]
+	for day := range e.spec.DayEnds() {
+		if tier.Days.Has(day) || tier.Days == 0 && !tier.Extra {
+			days = days.With(day)
+		}
+	}
+	return days
+}
+
+func (e *modelEvent) dayAt(ms int64) int {
+	return len(filter(e.spec.DayEnds(), func(end int64) bool { return end <= ms }))
+}
+
+// sameVisit reports whether one entry of the ticket covers both times.
+func (e *modelEvent) sameVisit(t *modelTicket, aMs, bMs int64) bool {
+	return e.daysOf(t.Seat) == 0 || e.dayAt(aMs) == e.dayAt(bMs)
+}
+
+// updateDays brings what the tickets say about their days up to date.
+func (m *model) updateDays() {
+	for _, e := range m.arrived {
+		hasDays := len(e.spec.DayEnds()) > 0
+		for _, h := range e.orders {
+			for _, t := range h.order.tickets {
+				if hasDays || t.Days != 0 {
+					e.updatePresence(t)
+				}
+			}
+		}
+	}
+}
+
+// admits returns the tiers that name the entrance.
+func (e *modelEvent) admits(door string) (tiers []holdfast.TierIndex) {
+	for i, tier := range e.spec.Tiers {
+		if at := slices.Index(e.spec.Entrances, door); at >= 0 && tier.Entrances&(1<<at) != 0 {
+			tiers = append(tiers, holdfast.TierIndex(i))
+		}
+	}
+	return tiers
+}
+
+func (e *modelEvent) limitsDays() bool {
+	return slices.ContainsFunc(e.spec.Days, func(day eventspec.Day) bool { return day.Capacity > 0 })
+}
+
+func (e *modelEvent) isTaken(u holdfast.SeatIndex) bool {
+	return e.units[u].state != holdfast.Free && e.units[u].state != holdfast.Blocked
+}
+
+// placesOn counts the places of a day that would be in use if these units were taken.
+func (e *modelEvent) placesOn(day int, taken func(holdfast.SeatIndex) bool) int {
+	return len(e.unitsWhere(func(u holdfast.SeatIndex) bool {
+		return !e.isExtra(u) && e.daysOf(u).Has(day) && (taken(u) || e.isReturnedSeat(u))
+	}))
+}
+
+// checkDays returns OK if no day is oversold after a hold or order has exchanged the units own for next.
+func (e *modelEvent) checkDays(next, own []holdfast.SeatIndex) holdfast.Outcome {
+	after := func(u holdfast.SeatIndex) bool {
+		return slices.Contains(next, u) || e.isTaken(u) && !slices.Contains(own, u)
+	}
+	outcome := holdfast.OK
+	for day, d := range e.spec.Days {
+		excess := e.placesOn(day, after) - int(d.Capacity)
+		heldByOthers := e.unitsWhere(func(u holdfast.SeatIndex) bool {
+			return !e.isExtra(u) && e.daysOf(u).Has(day) && e.isTaken(u) && e.units[u].state != holdfast.Sold &&
+				!slices.Contains(own, u)
+		})
+		switch {
+		case d.Capacity == 0 || excess <= 0:
+		case excess > len(heldByOthers):
+			return holdfast.SoldOut
+		default:
+			outcome = holdfast.NotEnough
+		}
+	}
+	return outcome
+}
+
+// oversells reports whether a description has fewer places on some day than are in use.
+func (e *modelEvent) oversells(next *eventspec.Spec) bool {
+	for day, d := range next.Days {
+		if d.Capacity > 0 && e.placesOn(day, e.isTaken) > int(d.Capacity) {
+			return true
+		}
+	}
+	return false
+}
+
+// placesInOrder returns all units in the order in which places without numbers are given out.
+func (e *modelEvent) placesInOrder() []holdfast.SeatIndex {
+	comesFirst := func(u holdfast.SeatIndex) bool { return e.limitsDays() && e.isReturnedSeat(u) }
+	return slices.Concat(e.unitsWhere(comesFirst), e.unitsWhere(func(u holdfast.SeatIndex) bool { return !comesFirst(u) }))
+}
+
+// sellable returns the units on public sale that are not free, and as many free ones as the days have room for. It sells
+// those with the fewest limited days first.
+func (e *modelEvent) sellable() []holdfast.SeatIndex {
+	all := filter(e.placesInOrder(), e.onSale)
+	if !e.limitsDays() {
+		return all
+	}
+	rank := func(u holdfast.SeatIndex) (rank int) {
+		for day := range e.daysOf(u).All() {
+			rank += min(int(e.spec.Days[day].Capacity), 1) * eventspec.TiersMax
+		}
+		return rank + int(e.units[u].tier)
+	}
+	slices.SortStableFunc(all, func(a, b holdfast.SeatIndex) int { return rank(a) - rank(b) })
+	var sold []holdfast.SeatIndex
+	return filter(all, func(u holdfast.SeatIndex) bool {
+		if e.units[u].state != holdfast.Free {
+			return true
+		}
+		fits := e.checkDays(append(sold, u), nil) == holdfast.OK
+		if fits {
+			sold = append(sold, u)
+		}
+		return fits
+	})
+}

@@ -1,0 +1,185 @@
+package refmodel
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+)
+
+// festivalKinds is the number of a festival's kinds of ticket: one for each of three days, and two passes.
+const festivalKinds = 5
+
+// drawFestival returns a festival whose kinds have far more places than its days.
+func drawFestival(t *dice) eventspec.Spec {
+	const dayLengthMs = 4000
+	s := eventspec.Spec{Name: "festival", Organization: "north", Title: "Festival", Currency: "eur",
+		HoldRules: drawRules(t), Resale: eventspec.Handover{Enabled: true}, PaymentRules: drawPaymentRules(t, "north"),
+		Entrances: []string{"North", "South"}}
+	s.HoldRules.SeatsPerBuyer = 0
+	at := func(days int) eventspec.LocalTime {
+		return eventspec.LocalTime{UnixMs: t.wallMs + 60_000 + int64(days)*dayLengthMs}
+	}
+	s.Details.Starts = at(0)
+	s.Details.Ends = at(3)
+	for day := range 3 {
+		s.Days = append(s.Days, eventspec.Day{Name: fmt.Sprint("day ", day), Starts: at(day), Ends: at(day + 1),
+			Capacity: one[uint32](t, "places", 5, 6, 8)})
+	}
+	for i, days := range [festivalKinds]holdfast.DaySet{0b001, 0b010, 0b100, 0b110, 0} {
+		name := fmt.Sprint("kind ", i)
+		s.Tiers = append(s.Tiers, eventspec.Tier{Name: name, PriceMinor: 5000, Days: days})
+		s.Sections = append(s.Sections, eventspec.Section{Name: name, Tier: eventspec.TierOf(holdfast.TierIndex(i)), Capacity: 8})
+	}
+	s.AddExtra("camping", 1000, 4, 2)
+	s.Tiers[festivalKinds].Days = one[holdfast.DaySet](t, "nights", 0, 0b011)
+	s.Tiers[festivalKinds].Entrances = 0b10
+	s.Tiers[festivalKinds-1].Entrances = 0b10
+	return s
+}
+
+// observeDays checks the event's free places against the model, and then takes them out of the comparison.
+func observeDays(t *dice, e *modelEvent, got, want *view.Event) {
+	isFree := func(u holdfast.SeatIndex) bool { return e.units[u].state == holdfast.Free }
+	must(t, "free places", got.Total.Free, len(filter(e.sellable(), isFree)))
+	for tier := range holdfast.TierIndex(festivalKinds) {
+		var bought []holdfast.SeatIndex
+		for _, u := range filter(e.placesInOrder(), isFree) {
+			if e.units[u].tier == tier && e.checkDays(append(bought, u), nil) == holdfast.OK {
+				bought = append(bought, u)
+			}
+		}
+		must(t, "free places of a kind", got.Tiers[tier].Free, len(bought))
+		want.Tiers[tier].Free = len(bought)
+		want.Sections[tier].Free = len(bought)
+	}
+	want.Total.Free = got.Total.Free
+	want.Allocations[holdfast.Public].Free = got.Total.Free
+	want.Stock = got.Stock
+}
+
+// Passes race day tickets for the last places, with refunds, returns and the waitlist. Then the guests come for three days.
+func TestFestivalAgainstTheModel(t *testing.T) {
+	seen := map[string]bool{}
+	for seed := range soak.Pick(6, 1000) {
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { festivalRun(newDice(t, seed), seen) })
+	}
+	for _, want := range []string{"full day", "return on a full day", "wrong_day", "wrong_door", "second day"} {
+		if !seen[want] && !t.Failed() {
+			t.Errorf("no run has reached this: %s", want)
+		}
+	}
+}
+
+func festivalRun(t *dice, seen map[string]bool) {
+	d := newDriver(t, fsm.Config{}, reachedPairs{})
+	d.lastEvent++
+	put := &command.PutEvent{Header: d.header(d.lastEvent), Spec: drawFestival(t)}
+	must(t, "creation", d.send(t, put), holdfast.OK)
+	e := d.model.events[put.Event]
+	d.send(t, &command.SetSale{Header: d.header(e.id), State: holdfast.SaleOpen})
+	for range 40 {
+		switch word(t, "action", "buy buy buy holds payments orders tickets tickets queue capacity restore") {
+		case "buy":
+			d.purchases(t, e)
+		case "holds":
+			d.commands(t, e, "holds", 8)
+		case "payments":
+			d.commands(t, e, "payments", 8)
+		case "orders":
+			d.commands(t, e, "orders", 4)
+		case "tickets":
+			d.commands(t, e, "tickets", 8)
+		case "queue":
+			d.commands(t, e, "queue", 8)
+		case "capacity":
+			next := e.spec.Clone()
+			next.Days[below(t, "day", 3)].Capacity = between[uint32](t, "places", 3, 9)
+			d.send(t, &command.PutEvent{Header: d.header(e.id), ExpectedVersion: e.version, Spec: next})
+		case "restore":
+			d.restore(t)
+		}
+		for day := range e.spec.Days {
+			isFull := e.placesOn(day, e.isTaken) == int(e.spec.Days[day].Capacity)
+			seen["full day"] = seen["full day"] || isFull
+			seen["return on a full day"] = seen["return on a full day"] || isFull && len(e.unitsWhere(e.isReturnedSeat)) > 0
+		}
+	}
+	for _, day := range put.Spec.Days {
+		t.wallMs = max(t.wallMs, day.Starts.UnixMs)
+		d.do(t, 0, 40, func() command.Command { return d.scan(t, d.header(e.id), e) })
+	}
+	for _, s := range e.scans {
+		seen[s.Verdict.String()] = true
+		seen["second day"] = seen["second day"] || s.ticket != nil && s.ticket.DaysEntered.Len() > 1
+	}
+	d.verifyReplica(t)
+}
+
+// One queue admits buyers to three dates, which are paused, closed and changed meanwhile.
+func TestTourAgainstTheModel(t *testing.T) {
+	soldElsewhere := 0
+	for seed := range soak.Pick(6, 1000) {
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { soldElsewhere += tourRun(newDice(t, seed)) })
+	}
+	if soldElsewhere == 0 && !t.Failed() {
+		t.Error("no date has sold through the queue of another")
+	}
+}
+
+func tourRun(t *dice) (soldElsewhere int) {
+	d := newDriver(t, fsm.Config{}, reachedPairs{})
+	spec := drawSpec(t, 1)
+	for !spec.Queue.Enabled {
+		spec = drawSpec(t, 1)
+	}
+	spec.Details.Show = "tour"
+	for range 3 {
+		d.lastEvent++
+		spec.Name = fmt.Sprint("tour-", uint32(d.lastEvent))
+		must(t, "creation", d.send(t, &command.PutEvent{Header: d.header(d.lastEvent), Spec: spec}), holdfast.OK)
+	}
+	for range 50 {
+		t.wallMs += one[int64](t, "time of day", 0, 10, 100)
+		e := one(t, "date", d.events...)
+		d.keepSelling(t, e)
+		switch action := word(t, "action", "buy buy buy holds holds payments queue queue idle sale edit restore"); action {
+		case "buy":
+			d.purchases(t, e)
+		case "idle":
+			d.idle(t, one(t, "entries", 1, 6, 31))
+		case "sale":
+			state := one(t, "state", holdfast.SalePaused, holdfast.SalePaused, holdfast.SaleClosed)
+			d.send(t, &command.SetSale{Header: d.header(e.id), State: state})
+		case "edit":
+			d.send(t, d.editOfAllDates(t, e))
+		case "restore":
+			d.restore(t)
+		default:
+			d.commands(t, e, action, between(t, "commands", 1, 12))
+		}
+	}
+	d.verifyReplica(t)
+	for _, e := range d.events {
+		if e.room() != e {
+			soldElsewhere += len(filter(e.orders, func(h *modelHold) bool { return h.order.kind == holdfast.SoldByPayment }))
+		}
+	}
+	return soldElsewhere
+}
+
+// editOfAllDates gives the show another title. One of the dates may have an old version, or need a confirmation.
+func (d *driver) editOfAllDates(t *dice, e *modelEvent) command.Command {
+	c := &command.PutEvent{Header: d.header(e.id), ExpectedVersion: e.version, Spec: e.spec.Clone(), Confirm: often(t, "confirm", 1, 2)}
+	c.Spec.Title = fmt.Sprint("Tour ", e.version)
+	for _, date := range e.otherDates() {
+		version := date.version - one[uint32](t, "versions behind", 0, 0, 0, 1)
+		c.Dates = append(c.Dates, command.DateUpdate{Event: date.id, ExpectedVersion: version, Date: c.Spec.DateOf(&date.spec)})
+	}
+	return c
+}

@@ -1,0 +1,105 @@
+package frontend
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/seatwish"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
+)
+
+// The sections of festivalSpec.
+const (
+	passes = iota
+	fridays
+	saturdays
+)
+
+// festivalSpec has free tickets for two days. Friday has 5 places, and Saturday 3.
+func festivalSpec() eventspec.Spec {
+	at := func(hours int64) eventspec.LocalTime {
+		return eventspec.LocalTime{UnixMs: time.Date(2090, 9, 1, 0, 0, 0, 0, time.UTC).UnixMilli() + hours*time.Hour.Milliseconds()}
+	}
+	spec := eventspec.Spec{Name: "dunes", Title: "Dunes", Currency: "eur",
+		Tiers: []eventspec.Tier{{Name: "Pass"}, {Name: "First day", Days: 0b01}, {Name: "Second day", Days: 0b10}},
+		Days: []eventspec.Day{
+			{Name: "Friday", Starts: at(14), Ends: at(28), Capacity: 5},
+			{Name: "Saturday", Starts: at(36), Ends: at(52), Capacity: 3},
+		}}
+	spec.TimeZone.Name = "UTC"
+	spec.Details.Starts = at(14)
+	spec.Details.Ends = at(52)
+	for i, tier := range spec.Tiers {
+		spec.Sections = append(spec.Sections,
+			eventspec.Section{Name: tier.Name, Tier: eventspec.TierOf(holdfast.TierIndex(i)), Capacity: 10})
+	}
+	return spec
+}
+
+func wishFor(kinds ...seatwish.Kind) shop.CreateHoldRequest {
+	return shop.CreateHoldRequest{Wish: &seatwish.Wish{Tickets: kinds}}
+}
+
+func TestPassesAndDayTicketsShareThePlaces(t *testing.T) {
+	s := newTestCluster(t, festivalSpec()).serve()
+	const list = "/e/dunes/seats"
+	b := newBrowser(t)
+	b.get(s, list).wantText("Friday, Saturday", `name="tickets-0" min="0" max="3"`, `name="tickets-1" min="0" max="5"`)
+
+	newBrowser(t).hold(s, wishFor(seatwish.Kind{Section: passes, Count: 1}, seatwish.Kind{Section: saturdays, Count: 1}))
+	tooMany := wishFor(seatwish.Kind{Section: fridays, Count: 1}, seatwish.Kind{Section: passes, Count: 2})
+	newBrowser(t).requestHold(s, tooMany).want(http.StatusConflict)
+	newBrowser(t).hold(s, wishFor(seatwish.Kind{Section: saturdays, Count: 1}))
+	until(t, "only Friday is left", func() bool { return strings.Count(string(b.get(s, list).body), ">Sold out<") == 2 })
+	b.get(s, list).wantText(`name="tickets-1" min="0" max="4"`)
+
+	newBrowser(t).hold(s, wishFor(seatwish.Kind{Section: fridays, Count: 4}))
+	until(t, "nothing is left", func() bool { return s.cachedEvent().Summary(time.Now()).Stock.Free == 0 })
+
+	var refusal server.ErrorResponse
+	b.requestHold(s, wishFor(seatwish.Kind{Section: passes})).want(http.StatusBadRequest).into(&refusal)
+	if refusal.Error.Field != "wish.tickets" {
+		t.Errorf("%+v", refusal.Error)
+	}
+}
+
+func TestAWishNamesKindsOfTicket(t *testing.T) {
+	spec := festivalSpec()
+	spec.Queue.Enabled = true
+	s := newTestCluster(t, spec).serve()
+	const (
+		room = "/e/dunes/queue"
+		form = "/e/dunes/wish"
+	)
+	visitors := []*browser{newBrowser(t), newBrowser(t)}
+	for _, b := range visitors {
+		b.join(s)
+		b.form(s, form, form, url.Values{"tickets-0": {"2"}, "tickets-1": {"1"}, "tickets-2": {"0"}}).wantRedirect(room)
+	}
+	s.admit(2)
+	visitors[0].form(s, room, room, nil).wantRedirect("/e/dunes/checkout")
+	visitors[0].get(s, "/e/dunes/checkout").wantText("Pass × 2", "First day × 1")
+	visitors[1].form(s, room, room, nil).wantRedirect("/e/dunes/seats?choices")
+	visitors[1].get(s, "/e/dunes/seats?choices").wantText("No free seats fit your wish.", "Please choose again.")
+}
+
+func TestTicketAndCalendarNameTheirDays(t *testing.T) {
+	s := newTestCluster(t, festivalSpec()).serve()
+	b := newBrowser(t)
+	b.form(s, "/e/dunes/seats", "/e/dunes/hold", url.Values{"tickets-2": {"1"}}).wantRedirect("/e/dunes/checkout")
+	details := url.Values{"mail": {"ann@example.org"}, "name": {"Ann"}}
+	order := b.form(s, "/e/dunes/checkout", "/e/dunes/checkout", details).want(http.StatusSeeOther).header.Get("Location")
+	tickets := b.get(s, order).wantText("Valid on: Saturday")
+	tickets.wantNoText("Friday")
+
+	b.get(s, tickets.find(`href="([^"]+calendar.ics[^"]*)"`)).
+		wantText("DTSTART:20900902T120000Z", "DTEND:20900903T040000Z").
+		wantNoText("20900901")
+	b.get(s, "/e/dunes/calendar.ics").wantText("DTSTART:20900901T140000Z", "DTSTART:20900902T120000Z")
+}
