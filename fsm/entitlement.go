@@ -102,7 +102,7 @@ func (m *Machine) planAtAnyPrice(e *event, selections []command.SeatSelection) h
 	if p.code != 0 && !(m.chooseCodeSeats(e, p.code, &request) && m.codeAllowsSeats(e, request.Selections)) {
 		return holdfast.SeatRestricted
 	}
-	outcome := m.picker.Pick(&e.units, &request)
+	outcome := m.pick(e, &request)
 	p.steps = m.picker.StepsUsed
 	if outcome != holdfast.OK {
 		return outcome
@@ -113,6 +113,12 @@ func (m *Machine) planAtAnyPrice(e *event, selections []command.SeatSelection) h
 		m.planPriceTypes(e)
 	}
 	return m.checkPlan(e)
+}
+
+// pick is Picker.Pick among the tickets that can still be used.
+func (m *Machine) pick(e *event, request *seating.Request) holdfast.Outcome {
+	request.EndedTiers = e.spec.EndedTiers(m.state.wallMs)
+	return m.picker.Pick(&e.units, request)
 }
 
 // checkSteps returns what checkPlan costs for this many units, in the steps of seating.StepsMax. It compares each unit
@@ -149,7 +155,7 @@ func (m *Machine) planAgain(e *event, buyer holdfast.BuyerID, units []holdfast.S
 	}
 	p := m.beginPlan(e, buyer, 0, 0, requested)
 	request := seating.Request{Allocation: requested, Selections: e.units.Reselect(units), NoOrphans: e.rules.NoOrphans}
-	if outcome := m.picker.Pick(&e.units, &request); outcome != holdfast.OK {
+	if outcome := m.pick(e, &request); outcome != holdfast.OK {
 		return outcome
 	}
 	p.setUnits(e, m.picker.Units)

@@ -53,7 +53,7 @@ func (m *Machine) planInShare(e *event, selections []command.SeatSelection) hold
 // pickInShare is Picker.Pick for the only search of a command.
 func (m *Machine) pickInShare(e *event, request *seating.Request) holdfast.Outcome {
 	request.StepsUsed = m.searches.withheld(e)
-	outcome := m.picker.Pick(&e.units, request)
+	outcome := m.pick(e, request)
 	m.searches.add(e, m.picker.StepsUsed-request.StepsUsed)
 	return deferIfCutShort(outcome, request.StepsUsed)
 }

@@ -35,7 +35,7 @@ type Entrance struct {
 func (f *reader) readDays(in *Event) {
 	s := &f.spec
 	if len(in.Days) > 0 && len(in.Dates) > 0 {
-		f.addError("days", "a show with dates cannot have days: give each festival a file of its own")
+		f.addError("days", "a show with dates cannot have days: make each festival an event of its own, for example by copying it")
 	}
 	if len(s.Days) > 0 && in.Starts == "" && in.Ends == "" {
 		s.Details.Starts = s.Days[0].Starts

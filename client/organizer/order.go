@@ -161,6 +161,8 @@ type Ticket struct {
 	Status  string     `json:"status" jsonschema_extras:"enumOf=TicketStatus"`
 	Version uint32     `json:"version"` // rises when the ticket moves or is reissued; the code of a lower one is not valid
 	Seat    TicketSeat `json:"seat"`
+	// Days has the names of the days on each of which it enters, if the event lists days.
+	Days []string `json:"days,omitempty"`
 }
 
 // OrderTicket is a ticket as it was sold, with its current seat and status.

@@ -65,7 +65,8 @@ func (t LocalTime) wallClock() (time.Time, bool) {
 	return wall, err == nil && t.Local != ""
 }
 
-// DaysAfterPostponement returns the days, moved by as many calendar days as the event's start.
+// DaysAfterPostponement returns the days, moved by as many calendar days as the event's start. They keep their hours,
+// but a first day that starts with the event still does.
 func (s *Spec) DaysAfterPostponement(starts LocalTime) []Day {
 	shiftMs := starts.UnixMs - s.Details.Starts.UnixMs
 	days := int((shiftMs + int64(cmp.Compare(shiftMs, 0))*dayMs/2) / dayMs)
@@ -83,8 +84,12 @@ func (s *Spec) DaysAfterPostponement(starts LocalTime) []Day {
 		}
 	}
 	return edited(s.Days, func(day *Day) {
+		startsWithEvent := day.Starts.UnixMs == s.Details.Starts.UnixMs
 		move(&day.Starts)
 		move(&day.Ends)
+		if startsWithEvent && starts.UnixMs < day.Ends.UnixMs {
+			day.Starts = starts
+		}
 	})
 }
 
@@ -95,6 +100,22 @@ func (t Tier) DaysOf(days int) holdfast.DaySet {
 		return t.Days
 	}
 	return holdfast.FirstDays(days)
+}
+
+// EndedTiers returns the tiers whose listed days have all ended at a time. They are no longer sold.
+func (s *Spec) EndedTiers(ms int64) (tiers holdfast.TierSet) {
+	var ended holdfast.DaySet
+	for i, day := range s.Days {
+		if day.Ends.UnixMs <= ms {
+			ended = ended.With(i)
+		}
+	}
+	for i := 0; ended != 0 && i < len(s.Tiers); i++ {
+		if days := s.Tiers[i].DaysOf(len(s.Days)); days != 0 && days&^ended == 0 {
+			tiers = tiers.With(holdfast.TierIndex(i))
+		}
+	}
+	return tiers
 }
 
 // Admitted returns the tiers that an entrance is for. It is empty if the event does not list the entrance, or has no
@@ -155,13 +176,14 @@ type TierStock struct {
 	Free     int // on public sale, whether or not their days have room
 	Taken    int // held, in payment or sold
 	Returned int // waiting for their resale. They keep their places, so that the return can be withdrawn.
+	Withheld int // like Returned, but blocked or in an allocation
 }
 
 // Used returns how many places of each day are in use. stock is by tier.
 func (l *DayLimits) Used(stock []TierStock) (used [holdfast.DaysMax]int) {
 	for tier, n := range stock[:min(len(stock), len(l.Days))] {
 		for day := range l.Days[tier].All() {
-			used[day] += n.Taken + n.Returned
+			used[day] += n.Taken + n.Returned + n.Withheld
 		}
 	}
 	return used
@@ -212,7 +234,7 @@ func (s *Spec) validateDays() error {
 		case i > 0 && day.Starts.UnixMs < s.Days[i-1].Ends.UnixMs:
 			return invalid(field+".starts", "%q has not ended by then", s.Days[i-1].Name)
 		case !s.Details.Starts.IsSet() || day.Ends.UnixMs <= s.Details.Starts.UnixMs:
-			return invalid("starts", "the event must start before %q ends", day.Name)
+			return invalid("starts", "the event must start before %q ends; change that day's hours first", day.Name)
 		case day.Ends.UnixMs > s.EndMs():
 			return invalid("ends", "the event must last until %q ends", day.Name)
 		case day.Capacity > holdfast.UnitsPerEventMax:

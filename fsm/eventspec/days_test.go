@@ -28,11 +28,11 @@ func TestALongEventHasANewDayEveryMorning(t *testing.T) {
 	}
 }
 
-func TestPostponedDaysKeepTheirHours(t *testing.T) {
+func TestAPostponedDayKeepsItsEnd(t *testing.T) {
 	day := Day{Name: "First", Starts: inBerlin("2027-07-02 14:00", 2), Ends: inBerlin("2027-07-03 04:00", 2)}
 	s := Spec{Details: Details{Starts: day.Starts}, Days: []Day{day}}
 	got := s.DaysAfterPostponement(inBerlin("2027-12-03 15:00", 1))
-	want := Day{Name: "First", Starts: inBerlin("2027-12-03 14:00", 1), Ends: inBerlin("2027-12-04 04:00", 1)}
+	want := Day{Name: "First", Starts: inBerlin("2027-12-03 15:00", 1), Ends: inBerlin("2027-12-04 04:00", 1)}
 	if got[0] != want || s.Days[0] != day {
 		t.Errorf("the day is %+v, and was %+v", got[0], s.Days[0])
 	}
@@ -48,6 +48,7 @@ func TestAPassIsAsScarceAsItsFullestDay(t *testing.T) {
 		{[]TierStock{{Free: 9}, {Free: 4}, {Free: 9}, {Free: 9}}, []int{3, 4, 3, 9}},
 		{[]TierStock{{Free: 9, Taken: 1}, {Free: 9}, {Free: 9, Taken: 2}, {Free: 9, Taken: 9}}, []int{0, 4, 0, 9}},
 		{[]TierStock{{Free: 9, Taken: 2, Returned: 1}, {Free: 9}, {Free: 9}, {}}, []int{1, 2, 0, 0}},
+		{[]TierStock{{Free: 9, Taken: 2, Withheld: 1}, {Free: 9}, {Free: 9}, {}}, []int{0, 2, 0, 0}},
 	} {
 		if got, _ := limits.Available(c.stock); !slices.Equal(got, c.want) {
 			t.Errorf("%+v: %v, want %v", c.stock, got, c.want)

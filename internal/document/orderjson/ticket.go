@@ -30,7 +30,14 @@ func Seat(t holdfast.Ticket, spec *eventspec.Spec, layout *eventspec.Layout) org
 
 // Ticket returns the part of one of an order's tickets that its holder sees too.
 func Ticket(o *holdfast.Order, t holdfast.Ticket, spec *eventspec.Spec, layout *eventspec.Layout) organizer.Ticket {
+	var days []string
+	for i, day := range spec.Days {
+		if t.Days.Has(i) {
+			days = append(days, day.Name)
+		}
+	}
 	return organizer.Ticket{
+		Days:    days,
 		ID:      o.TicketID(t).String(),
 		Name:    ordersummary.TicketName(o.Code, t.Number),
 		Status:  t.Status.String(),

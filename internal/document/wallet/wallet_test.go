@@ -184,6 +184,24 @@ func TestPassesNameTheOrganizerAndLastUntilTheEnd(t *testing.T) {
 	wantText(t, googleClaims(t, keys, set, one), `"issuerName":"City Theatre"`, `"end":"2027-03-14T23:00:00+01:00"`)
 }
 
+func TestPassesAreForTheDaysOfTheirTicket(t *testing.T) {
+	settings, _ := wallettest.Settings(t, "acme")
+	keys, err := wallet.Read([]wallet.Settings{settings})
+	must(t, err)
+	set, one := sample("acme")
+	hours := func(n int64) eventspec.LocalTime {
+		return eventspec.LocalTime{UnixMs: set.Spec.Details.Starts.UnixMs + n*time.Hour.Milliseconds()}
+	}
+	set.Spec.Days = []eventspec.Day{{Name: "Opening", Starts: hours(0), Ends: hours(3)}, {Name: "Finale", Starts: hours(24), Ends: hours(27)}}
+	set.Spec.Details.Ends = hours(27)
+	one.Days = holdfast.FirstDays(1)
+	one.DayNames = "Opening"
+	pass, err := keys.Pass(wallet.Apple, set, one, locale.English, time.Now())
+	must(t, err)
+	wantText(t, unzip(t, pass)["pass.json"], `"Opening"`, `"endDate":"2027-03-12T22:30:00+01:00"`)
+	wantText(t, googleClaims(t, keys, set, one), `"Opening"`)
+}
+
 // googleClaims returns the JSON in a link to Google Wallet.
 func googleClaims(t *testing.T, keys *wallet.Keys, set ticket.Set, one ticket.Printable) []byte {
 	link, err := keys.Pass(wallet.Google, set, one, locale.English, time.Now())

@@ -156,7 +156,8 @@ func TestADateGetsItsOwnPriceInTheForm(t *testing.T) {
 	s := newSite(t)
 	owner := s.as(holdfast.RoleOwner)
 	addDates(owner)
-	owner.form("/dashboard/events/gala/edit/details").send("dates["+secondDate+"].price.stalls", "40").confirm()
+	owner.form("/dashboard/events/gala/edit/details").send("dates["+secondDate+"].price.stalls", "40").
+		is(200, secondDate+" › Price categories › stalls › Price").confirm()
 	owner.form("/dashboard/events/gala/edit/prices").send("tiers[stalls].price", "30").confirm()
 	for name, want := range map[string]int64{"gala": 30_00, secondDate: 40_00} {
 		if got := s.named(name).Spec.Tiers[0].PriceMinor; got != want {

@@ -8,7 +8,9 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -72,4 +74,23 @@ func TestBarcodeReaderIsPinned(t *testing.T) {
 			t.Errorf("%s has the SHA-256 %s", name, got)
 		}
 	}
+}
+
+func TestTheReportSaysWhoCameOnWhichDay(t *testing.T) {
+	t.Parallel()
+	at := func(day int) eventspec.LocalTime {
+		return eventspec.LocalTime{UnixMs: time.Date(2041, 7, day, 12, 0, 0, 0, time.UTC).UnixMilli()}
+	}
+	s := newSite(t, func(gala *eventspec.Spec) {
+		gala.Details.Starts = at(5)
+		gala.Details.Ends = at(7)
+		gala.Days = []eventspec.Day{{Name: "Friday", Starts: at(5), Ends: at(6)}, {Name: "Saturday", Starts: at(6), Ends: at(7)}}
+	})
+	order, err := s.client.GetOrder(t.Context(), s.event, s.sell(0))
+	s.must(err)
+	s.cluster.SetWall(time.UnixMilli(at(6).UnixMs))
+	b := s.as(holdfast.RoleOwner)
+	scan := strings.NewReader(`{"ticket": "` + order.Code.String() + `-1", "door": "North"}`)
+	b.read(b.http.Post(s.url+"/dashboard/api/events/gala/scans", "application/json", scan)).want(200, "welcome")
+	b.get(gala+"/reports/tickets.csv").want(200, "day: Friday,day: Saturday", "not scanned,came")
 }

@@ -336,3 +336,13 @@ func TestOnlyOwnersCreateEvents(t *testing.T) {
 		t.Errorf("the event belongs to %s, and the gala has version %d", got, s.current().Version)
 	}
 }
+
+func TestTheTemplateOfATour(t *testing.T) {
+	t.Parallel()
+	b := newSite(t).as(holdfast.RoleOwner)
+	b.form("/dashboard/new").send("title", "Hamlet", "starts", "2041-03-14T19:30", "venue.name", "City Theatre",
+		"venue.time_zone", "Europe/London", "hall.template", "tour").saved()
+	if last := b.named("hamlet-2041-03-28-1930"); !last.Spec.Queue.Enabled || len(last.Dates) != 3 {
+		t.Errorf("the tour has the dates %v, and the queue %+v", last.Dates, last.Spec.Queue)
+	}
+}

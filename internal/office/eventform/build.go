@@ -245,6 +245,8 @@ func Label(path string) string {
 					key = g.fields[i].label
 				} else if key == "price" {
 					key = "Price"
+				} else if list == "dates" {
+					key = Label(key)
 				} else if step, ok := strings.CutPrefix(key, "steps["); ok {
 					entry = entry + " › " + strings.Replace(strings.TrimSuffix(step, "]"), "].", " › ", 1)
 					key = ""

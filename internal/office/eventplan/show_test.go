@@ -5,8 +5,11 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
@@ -53,4 +56,23 @@ dates: [{starts: 2091-03-12 19:30}, {starts: 2091-03-13 19:30}, {starts: 2091-03
 	_, err = eventplan.UpdateTogether(t.Context(), c, plan())
 	must(t, err)
 	wantTitles("After")
+}
+
+func TestAnEditCannotReachAnotherOrganization(t *testing.T) {
+	cluster := testcluster.New(t, testcluster.Config{})
+	own := hall("evening", 10, 10)
+	own.Organization = "rival"
+	theirs := hall("gala", 10, 10)
+	theirs.Organization = "acme"
+	event := cluster.LoadEvent(own)
+	victim := cluster.LoadEvent(theirs)
+	own.Title = "Taken over"
+	answer := func(other holdfast.EventID) error {
+		return conn.Of(cluster.Client()).Send(t.Context(), event, &command.PutEvent{ExpectedVersion: 1, Spec: own, Confirm: true,
+			Dates: []command.DateUpdate{{Event: other, ExpectedVersion: 1, Date: eventspec.Date{Name: "gala"}}}})
+	}
+	refusal := answer(victim.ID)
+	if unknown := answer(victim.ID + 1); refusal == nil || unknown == nil || refusal.Error() != unknown.Error() {
+		t.Errorf("their event: %v; an unknown one: %v", refusal, unknown)
+	}
 }

@@ -3,6 +3,7 @@ package operation
 import (
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
@@ -180,15 +181,29 @@ func NewPlan(p *view.Plan) (organizer.Plan, error) {
 	return out, err
 }
 
-// newShowPlan sums up the plans of a show's dates. A change that several dates share is listed once.
+// newShowPlan sums up the plans of a show's dates. A change that several dates share is listed once. A change of a price
+// or a venue names its date, unless most dates have it.
 func newShowPlan(file *eventfile.File, steps []eventplan.Step, version uint32) (organizer.Plan, error) {
 	out := organizer.Plan{Name: file.Spec.ShowName(), Action: "none", Changes: []eventplan.Difference{},
 		Capacity: file.Spec.Capacity(), Version: version}
+	var plans []organizer.Plan
+	datesWith := map[eventplan.Difference]int{}
+	existing := 0
 	for i := range steps {
 		p, err := NewPlan(&steps[i].Plan)
 		if err != nil {
 			return out, err
 		}
+		plans = append(plans, p)
+		if steps[i].IsNew() || steps[i].Deletes() || steps[i].Untouched() {
+			continue
+		}
+		existing++
+		for _, change := range p.Changes {
+			datesWith[change]++
+		}
+	}
+	for i, p := range plans {
 		out.Dates = append(out.Dates, organizer.DatePlan{Name: p.Name, Action: p.Action})
 		date := "dates[" + p.Name + "]"
 		if steps[i].Untouched() && steps[i].Next.Status == eventspec.StatusCancelled {
@@ -211,7 +226,8 @@ func newShowPlan(file *eventfile.File, steps []eventplan.Step, version uint32) (
 			out.Action = map[bool]string{true: "create", false: "change"}[version == 0]
 		}
 		for j, change := range p.Changes {
-			if slices.Contains([]string{"doors", "starts", "ends"}, change.Field) {
+			canDiffer := strings.HasPrefix(change.Field, "tiers[") || strings.HasPrefix(change.Field, "venue.")
+			if canDiffer && 2*datesWith[change] <= existing || slices.Contains([]string{"doors", "starts", "ends"}, change.Field) {
 				p.Changes[j].Field = date + "." + change.Field
 			}
 		}

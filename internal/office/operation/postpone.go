@@ -57,6 +57,9 @@ func parseNewDate(n organizer.Postponement, spec *eventspec.Spec, now time.Time)
 	starts := timezone.In(to.Starts.UnixMilli(), zone)
 	to.Doors = shifted(old.Doors, old.Starts, starts, zone)
 	to.Ends = shifted(old.Ends, old.Starts, starts, zone)
+	if last := len(spec.Days) - 1; last >= 0 && spec.Days[last].Ends.UnixMs == old.Ends.UnixMs { // it ends with that day
+		to.Ends = timezone.In(spec.DaysAfterPostponement(localTime(to.Starts, zone))[last].Ends.UnixMs, zone)
+	}
 	if n.RefundUntil == organizer.NoReturns {
 		n.RefundUntil = ""
 	} else if dayBefore := starts.AddDate(0, 0, -1); dayBefore.After(now) {

@@ -73,3 +73,14 @@ func TestPostponedTimesKeepTheirClockTime(t *testing.T) {
 		t.Errorf("doors %v, start %v, end %v", d.Doors, d.Starts, d.Ends)
 	}
 }
+
+func TestAPostponedFestivalEndsWithItsLastDay(t *testing.T) {
+	const zone = "Europe/Berlin"
+	day := eventspec.Day{Starts: must(timezone.Parse("2027-01-08 14:00", zone)), Ends: must(timezone.Parse("2027-01-09 04:00", zone))}
+	spec := eventspec.Spec{TimeZone: eventspec.TimeZone{Name: zone}, Days: []eventspec.Day{day},
+		Details: eventspec.Details{Starts: day.Starts, Ends: day.Ends}}
+	to := must(parseNewDate(organizer.Postponement{Starts: "2027-07-02 16:00"}, &spec, time.Time{}))
+	if ends := to.Ends.Format("2006-01-02 15:04"); ends != "2027-07-03 04:00" {
+		t.Errorf("it ends at %s", ends)
+	}
+}

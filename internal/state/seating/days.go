@@ -39,8 +39,12 @@ func (inv *Inventory) Stock() []eventspec.TierStock {
 		stock[inv.geometry.zones[i].tier].Free += int(inv.zoneCounts[i][holdfast.Free])
 	}
 	for _, u := range inv.returned {
-		if !inv.IsTaken(u) {
+		switch {
+		case inv.IsTaken(u):
+		case inv.State(u) == holdfast.Free && inv.Allocation(u) == holdfast.Public:
 			stock[inv.Tier(u)].Returned++
+		default:
+			stock[inv.Tier(u)].Withheld++
 		}
 	}
 	return stock
@@ -98,6 +102,13 @@ func (inv *Inventory) CheckDays(next, current []holdfast.SeatIndex) holdfast.Out
 		}
 	}
 	return outcome
+}
+
+// addsEnded reports whether the units add one whose days are over to the request's hold.
+func (inv *Inventory) addsEnded(units []holdfast.SeatIndex, req *Request) bool {
+	return slices.ContainsFunc(units, func(u holdfast.SeatIndex) bool {
+		return req.EndedTiers.Has(inv.Tier(u)) && !slices.Contains(req.CurrentUnits, u)
+	})
 }
 
 // pickReturned appends up to count free places of a section that wait for their resale. They come first in an event with

@@ -34,6 +34,7 @@ type Request struct {
 	NoOrphans     bool                     // apply the rule against leaving single free seats: see orphan.go
 	CurrentUnits  []holdfast.SeatIndex     // for a swap, the hold's current units; they may be picked again
 	AnyAllocation bool                     // specific seats may be in any allocation
+	EndedTiers    holdfast.TierSet         // none of their units may be added: see eventspec.Spec.EndedTiers
 	StepsUsed     int                      // by the command's earlier searches: see StepsMax
 
 	// The next two fields are for wishes: see wish.go.
@@ -73,6 +74,9 @@ func (p *Picker) Pick(inv *Inventory, req *Request) holdfast.Outcome {
 	}
 	if outcome == holdfast.OK && inv.geometry.hasExtras {
 		outcome = p.pickExtras(inv, req)
+	}
+	if outcome == holdfast.OK && req.EndedTiers != 0 && inv.addsEnded(p.Units, req) {
+		outcome = holdfast.SoldOut
 	}
 	if outcome == holdfast.OK {
 		outcome = inv.CheckDays(p.Units, req.CurrentUnits)

@@ -22,7 +22,7 @@ func TestBrowserSolvesProofOfWork(t *testing.T) {
 	v.open("/e/" + *event)
 	v.do("join", click("#join button"))
 	v.until("the frontend accepts the proof",
-		`document.querySelector('#queue') !== null && document.querySelector('#join') === null`)
+		`document.querySelector('#queue, #seats') !== null && document.querySelector('#join') === null`)
 	v.wellBehaved()
 }
 

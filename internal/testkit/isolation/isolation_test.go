@@ -187,6 +187,9 @@ func (tr *trial) tryCommand(kind command.Kind) {
 				Amount:   holdfast.Money{AmountMinor: 10_00, Currency: "eur"},
 			}
 		}
+		if put, ok := cmd.(*command.PutEvent); ok { // see TestAnEditCannotReachAnotherOrganization of eventplan
+			put.Dates = nil
+		}
 		naming := func(t *tenant) command.Command {
 			tr.aimAt(t, kind.String(), kind.Roles(), cmd)
 			return cmd

@@ -25,6 +25,12 @@ func (e *modelEvent) dayAt(ms int64) int {
 	return len(filter(e.spec.DayEnds(), func(end int64) bool { return end <= ms }))
 }
 
+// daysAreOver reports whether the event lists days, and the last of a unit's has ended.
+func (e *modelEvent) daysAreOver(u holdfast.SeatIndex) bool {
+	days := slices.Collect(e.daysOf(u).All())
+	return len(e.spec.Days) > 0 && len(days) > 0 && slices.Max(days) < e.dayAt(e.shard.wallMs)
+}
+
 // sameVisit reports whether one entry of the ticket covers both times.
 func (e *modelEvent) sameVisit(t *modelTicket, aMs, bMs int64) bool {
 	return e.daysOf(t.Seat) == 0 || e.dayAt(aMs) == e.dayAt(bMs)

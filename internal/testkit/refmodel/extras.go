@@ -51,6 +51,11 @@ func (e *modelEvent) pickAll(req seatRequest, extras []command.SeatSelection) mo
 			return modelPick{outcome: holdfast.ExtraUnavailable}
 		}
 	}
+	for _, u := range got.units {
+		if e.daysAreOver(u) && !slices.Contains(req.ownSeats, u) {
+			return modelPick{outcome: holdfast.SoldOut}
+		}
+	}
 	if outcome := e.checkDays(got.units, req.ownSeats); outcome != holdfast.OK {
 		return modelPick{outcome: outcome}
 	}

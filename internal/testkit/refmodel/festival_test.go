@@ -113,6 +113,7 @@ func festivalRun(t *dice, seen map[string]bool) {
 	for _, day := range put.Spec.Days {
 		t.wallMs = max(t.wallMs, day.Starts.UnixMs)
 		d.do(t, 0, 40, func() command.Command { return d.scan(t, d.header(e.id), e) })
+		d.commands(t, e, "holds", 8)
 	}
 	for _, s := range e.scans {
 		seen[s.Verdict.String()] = true

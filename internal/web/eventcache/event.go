@@ -268,7 +268,9 @@ func (e *Event) updateSettings(event view.Event, now time.Time) {
 	outdated := event.LogPosition.Shard == old.LogPosition.Shard && event.LogPosition.Index < old.LogPosition.Index
 	unchanged := event.Version == old.Version && event.Sale == old.Sale && slices.Equal(event.Prices, old.Prices) &&
 		event.Over == old.Over && event.MoreTicketsAt.Equal(old.MoreTicketsAt) && slices.Equal(event.QueueDates, old.QueueDates) &&
-		slices.EqualFunc(event.Stock, old.Stock, func(a, b eventspec.TierStock) bool { return a.Returned == b.Returned })
+		slices.EqualFunc(event.Stock, old.Stock, func(a, b eventspec.TierStock) bool {
+			return a.Returned == b.Returned && a.Withheld == b.Withheld
+		})
 	if outdated || unchanged && !changeDue {
 		return // unchanged, or an older version from a lagging node
 	}

@@ -86,7 +86,7 @@ func (e *Event) RoomSummary(now time.Time) View {
 }
 
 // RoomView is View for the waiting room. If dates share it, it has the room's name, no date, and the stock of all dates
-// that sell. Callers must not modify its slices.
+// that sell, each tier at its lowest price. Callers must not modify its slices.
 func (e *Event) RoomView(now time.Time) View {
 	dates := e.RoomDates()
 	if len(dates) == 0 {
@@ -112,6 +112,7 @@ func viewOfDates(room *Event, dates []*Event, now time.Time) View {
 	v := slices.MinFunc(views, func(a, b View) int { return a.Sale.CompareToOpen(b.Sale) })
 	event := *v.Event
 	event.EventRef = room.Ref
+	event.FullPrices = slices.Clone(event.FullPrices)
 	event.Spec.Name = room.Ref.Name
 	event.Spec.Postponed = eventspec.Postponement{}
 	event.Spec.Details.Picture = room.Spec().Details.Picture
@@ -133,9 +134,15 @@ func viewOfDates(room *Event, dates []*Event, now time.Time) View {
 			Sold: other.Stock.Sold})
 		for i, tier := range event.Spec.Tiers {
 			isSame := func(t eventspec.Tier) bool { return t.Name == tier.Name }
-			if at := slices.IndexFunc(other.Event.Spec.Tiers, isSame); at >= 0 {
-				v.Tiers[i].Free += other.Tiers[at].Free
+			at := slices.IndexFunc(other.Event.Spec.Tiers, isSame)
+			if at < 0 || other.Tiers[at].Free == 0 {
+				continue
 			}
+			lowest := &event.FullPrices[i*event.Spec.PriceTypes()]
+			if price := other.Event.FullPrice(holdfast.TierIndex(at), 0); v.Tiers[i].Free == 0 || price.AmountMinor < *lowest {
+				*lowest = price.AmountMinor
+			}
+			v.Tiers[i].Free += other.Tiers[at].Free
 		}
 	}
 	v.Event = &event

@@ -35,9 +35,11 @@ func (e *Event) View(now time.Time) View {
 	v := e.viewSummary(now)
 	v.Sections = slices.Clone(e.countsBySection)
 	e.accessible.addReleased(v.Sections, nil)
-	if e.settings.Load().days.Any() {
+	if len(v.Event.Spec.Days) > 0 {
 		for i, section := range v.Event.Spec.Sections {
-			limitFree(&v.Sections[i], v.Tiers[section.Tier.Index()].Free)
+			if section.General() {
+				limitFree(&v.Sections[i], v.Tiers[section.Tier.Index()].Free)
+			}
 		}
 	}
 	if !v.SeatsKnown {
@@ -68,6 +70,12 @@ func (e *Event) viewSummary(now time.Time) View {
 	}
 	if v.SeatsKnown {
 		e.accessible.addReleased(nil, v.Tiers)
+		ended := d.Spec.EndedTiers(now.UnixMilli())
+		for tier := range v.Tiers {
+			if ended.Has(holdfast.TierIndex(tier)) {
+				limitFree(&v.Tiers[tier], 0)
+			}
+		}
 		v.Stock = e.ticketStock(v.Tiers)
 		if d.days.Any() {
 			e.limitByDays(d, &v)

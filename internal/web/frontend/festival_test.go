@@ -97,9 +97,22 @@ func TestTicketAndCalendarNameTheirDays(t *testing.T) {
 	order := b.form(s, "/e/dunes/checkout", "/e/dunes/checkout", details).want(http.StatusSeeOther).header.Get("Location")
 	tickets := b.get(s, order).wantText("Valid on: Saturday")
 	tickets.wantNoText("Friday")
+	b.api(s, "GET", "/api/v1/orders/"+strings.TrimPrefix(order, "/o/"), nil).wantText(`"days":["Saturday"]`)
 
 	b.get(s, tickets.find(`href="([^"]+calendar.ics[^"]*)"`)).
 		wantText("DTSTART:20900902T120000Z", "DTEND:20900903T040000Z").
 		wantNoText("20900901")
 	b.get(s, "/e/dunes/calendar.ics").wantText("DTSTART:20900901T140000Z", "DTSTART:20900902T120000Z")
+}
+
+func TestTicketsOfAPastDayAreNotSold(t *testing.T) {
+	spec := festivalSpec()
+	s := newTestCluster(t, spec).serve()
+	saturday := time.UnixMilli(spec.Days[0].Ends.UnixMs)
+	s.g.clock.advance(time.Until(saturday))
+	s.g.cluster.SetWall(saturday)
+	b := newBrowser(t)
+	b.requestHold(s, wishFor(seatwish.Kind{Section: fridays, Count: 1})).wantError(http.StatusConflict, "sold_out")
+	until(t, "the list has no Friday", func() bool { return b.get(s, "/e/dunes/seats").has(`id="tickets-1">Sold out`) })
+	b.hold(s, wishFor(seatwish.Kind{Section: passes, Count: 1}, seatwish.Kind{Section: saturdays, Count: 1}))
 }

@@ -844,7 +844,7 @@ components:
         tier: {type: integer}
         section: {type: integer, description: needed to choose between seats and general admission}
         accessible: {type: boolean, description: 'accessible makes the first of the seats a wheelchair space, and the others seats for companions.'}
-        mail: {type: string, description: 'mail is the address to which offers are sent. It is required for visitors without a queue entry. It counts only after its owner has opened the link that is mailed to it, unless the visitor is signed in with it.'}
+        mail: {type: string, description: 'mail is the address to which offers are sent. It is required for visitors without a queue entry, and on a date that uses the waiting room of another. It counts only after its owner has opened the link that is mailed to it, unless the visitor is signed in with it.'}
       additionalProperties: false
       type: object
       required: [count]
@@ -969,6 +969,7 @@ components:
         status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, moved]}
         version: {type: integer, description: rises when the ticket moves or is reissued; the code of a lower one is not valid}
         seat: {$ref: '#/components/schemas/TicketSeat'}
+        days: {items: {type: string}, type: array, description: 'days has the names of the days on each of which it enters, if the event lists days.'}
       additionalProperties: false
       type: object
       required: [id, name, status, version, seat]
@@ -1105,6 +1106,7 @@ components:
               status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, moved]}
               version: {type: integer, description: rises when the ticket moves or is reissued; the code of a lower one is not valid}
               seat: {$ref: '#/components/schemas/TicketSeat'}
+              days: {items: {type: string}, type: array, description: 'days has the names of the days on each of which it enters, if the event lists days.'}
               valid: {type: boolean, description: this link has its code}
               reason: {type: string, description: why it is not valid}
               code: {type: string}

@@ -2521,6 +2521,7 @@ components:
         status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, moved]}
         version: {type: integer, description: rises when the ticket moves or is reissued; the code of a lower one is not valid}
         seat: {$ref: '#/components/schemas/TicketSeat'}
+        days: {items: {type: string}, type: array, description: 'days has the names of the days on each of which it enters, if the event lists days.'}
         refunded: {type: boolean}
         passed_on: {type: boolean, description: a friend of the buyer holds it}
         holder_name: {type: string, description: 'holder_name and holder_mail are those of that friend. Webhooks, searches and paged lists lack them.'}
@@ -3221,6 +3222,7 @@ components:
         status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, moved]}
         version: {type: integer, description: rises when the ticket moves or is reissued; the code of a lower one is not valid}
         seat: {$ref: '#/components/schemas/TicketSeat'}
+        days: {items: {type: string}, type: array, description: 'days has the names of the days on each of which it enters, if the event lists days.'}
         code: {type: string, description: the text of the QR code}
       additionalProperties: false
       type: object

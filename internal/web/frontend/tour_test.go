@@ -185,3 +185,21 @@ func TestVisitorsWalkThroughAnEmptyQueue(t *testing.T) {
 	late.get(f, "/e/kiel/dates").wantText("Join the queue")
 	late.form(f, "/e/kiel/dates", "/e/kiel/queue", url.Values{"walk_in": {"kiel"}}).wantRedirect("/e/kiel/queue")
 }
+
+func TestTheWaitingRoomShowsThePriceOfDatesThatHaveSeats(t *testing.T) {
+	s := newTour(t)
+	for name, price := range map[string]int64{"rostock": 7000, "hamburg": 6000} {
+		date, err := s.g.client.Event(t.Context(), s.dates[name])
+		must(t, err)
+		date.Spec.Tiers[0].PriceMinor = price
+		must(t, conn.Of(s.g.client).Send(t.Context(), date.EventRef, &command.PutEvent{ExpectedVersion: date.Version, Spec: date.Spec}))
+	}
+	var parkett []holdfast.SeatIndex
+	for seat := range holdfast.SeatIndex(20) {
+		parkett = append(parkett, seat)
+	}
+	must(t, conn.Of(s.g.client).Send(t.Context(), s.dates["kiel"], &command.Block{Seats: parkett}))
+	until(t, "the price is that of Hamburg", func() bool {
+		return s.cachedEvent().RoomView(time.Now()).Event.FullPrice(0, 0).AmountMinor == 6000
+	})
+}

@@ -27,8 +27,9 @@ type JoinWaitlistRequest struct {
 	Section *int `json:"section,omitempty"` // needed to choose between seats and general admission
 	// Accessible makes the first of the seats a wheelchair space, and the others seats for companions.
 	Accessible bool `json:"accessible,omitempty"`
-	// Mail is the address to which offers are sent. It is required for visitors without a queue entry. It counts
-	// only after its owner has opened the link that is mailed to it, unless the visitor is signed in with it.
+	// Mail is the address to which offers are sent. It is required for visitors without a queue entry, and on
+	// a date that uses the waiting room of another. It counts only after its owner has opened the link that is mailed
+	// to it, unless the visitor is signed in with it.
 	Mail string `json:"mail,omitempty"`
 }
 
@@ -104,6 +105,9 @@ func (s *Service) addToWaitlist(r *server.Request, entry *queuehttp.Entry,
 	if !hasToken || body.Mail != "" {
 		if !s.canMailOffers() {
 			return response, signin.ErrTokenMissing
+		}
+		if body.Mail == "" {
+			return response, apierror.Invalid("mail", "give an email address: your offer is sent by mail")
 		}
 		to, err := person.Clean(person.Person{Mail: body.Mail})
 		if err != nil {
