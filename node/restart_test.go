@@ -228,10 +228,12 @@ func TestLeaderWithWrongClockTransfersLeadership(t *testing.T) {
 		c.await("the node with the wrong clock leads no shard", func() bool {
 			return !c.Nodes[wrong].IsLeader(holdfast.Directory) && !c.Nodes[wrong].IsLeader(shard)
 		})
+		time.Sleep(10 * time.Second)
+		next := c.awaitLeader(shard)
 		for range 30 {
 			time.Sleep(time.Second)
-			if c.Nodes[wrong].IsLeader(shard) {
-				t.Fatal("the node with the wrong clock leads again")
+			if leader := c.Leader(shard); leader == wrong || leader != next {
+				t.Fatalf("node %d leads instead of %d; node %d has the wrong clock", leader, next, wrong)
 			}
 		}
 		c.expect(holdfast.OK, shard, c.hold(shard, event, 1, 1))

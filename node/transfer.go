@@ -291,5 +291,7 @@ func (g *group) preferredLeader() (s raft.Server, ok bool) {
 		return s, true
 	}
 	peer, known := g.peers.ByID(s.ID)
-	return s, known && g.canLead(peer)
+	// A member with a wrong clock would refuse, and each attempt pauses the shard.
+	hasRightClock := (peer.ClockOffset + g.peers.ClockSkew()).Abs() <= g.timing.SkewMax
+	return s, known && hasRightClock && g.canLead(peer)
 }
