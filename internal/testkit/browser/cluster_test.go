@@ -270,7 +270,7 @@ func TestWaitlistOffersReturnedSeats(t *testing.T) {
 	first.about("pair")
 	first.joinAndWait()
 	second.open("/e/pair")
-	second.do("join while seats are available", click("form#join button"), chromedp.WaitReady(chromedp.CSS("#queue")))
+	second.do("join while seats are available", click("form#join button"), chromedp.WaitReady(chromedp.CSS("#queue, #seats")))
 	first.do("hold both", click("#best button"), whenShown("#pay"))
 	order := first.buy("pm_card_visa", "ada@example.org")
 	second.open("/e/pair")

@@ -188,14 +188,16 @@ func (s *demoCluster) openQueue(name, file string) {
 	}
 	// Opening the queue also makes the event visible to visitors.
 	s.must("queue", "open", name)
-	// Wait until every frontend knows the event. They refresh their event lists every two seconds.
+	// Wait until every frontend knows the event and its queue. They refresh their event lists every two seconds.
 	for _, address := range s.Addresses {
 		s.until("the event is shown", func() bool {
 			a, err := http.Get(address + "/e/" + name)
-			if err == nil {
-				a.Body.Close()
+			if err != nil {
+				return false
 			}
-			return err == nil && a.StatusCode == http.StatusOK
+			defer a.Body.Close()
+			page, err := io.ReadAll(a.Body)
+			return err == nil && strings.Contains(string(page), `id="join"`)
 		})
 	}
 }
