@@ -268,7 +268,7 @@ func (f demoFlags) specs() ([]eventspec.Spec, error) {
 	return specs, nil
 }
 
-// adapt reads the event file and adapts it for the demo, by resizing the venue and shortening the timeouts.
+// adapt adapts an event for the demo, by resizing the venue and shortening the timeouts.
 func (f demoFlags) adapt(spec eventspec.Spec) (_ eventspec.Spec, err error) {
 	if spec, err = fitCapacity(spec, f.seats); err != nil {
 		return spec, &holdfast.Error{Kind: holdfast.Invalid, Op: "demo", Field: "seats", Err: err}

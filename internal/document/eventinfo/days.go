@@ -25,11 +25,15 @@ func DayNames(spec *eventspec.Spec, l *locale.Locale) (names []string) {
 
 // Days names those of some days that the event lists, such as "Friday, Sunday".
 func Days(spec *eventspec.Spec, days holdfast.DaySet) string {
-	var names []string
+	return strings.Join(ListedDayNames(spec, days), ", ")
+}
+
+// ListedDayNames is Days as a list.
+func ListedDayNames(spec *eventspec.Spec, days holdfast.DaySet) (names []string) {
 	for _, day := range listedDays(spec, days) {
 		names = append(names, day.Name)
 	}
-	return strings.Join(names, ", ")
+	return names
 }
 
 func listedDays(spec *eventspec.Spec, days holdfast.DaySet) (listed []eventspec.Day) {

@@ -4,6 +4,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -30,14 +31,8 @@ func Seat(t holdfast.Ticket, spec *eventspec.Spec, layout *eventspec.Layout) org
 
 // Ticket returns the part of one of an order's tickets that its holder sees too.
 func Ticket(o *holdfast.Order, t holdfast.Ticket, spec *eventspec.Spec, layout *eventspec.Layout) organizer.Ticket {
-	var days []string
-	for i, day := range spec.Days {
-		if t.Days.Has(i) {
-			days = append(days, day.Name)
-		}
-	}
 	return organizer.Ticket{
-		Days:    days,
+		Days:    eventinfo.ListedDayNames(spec, t.Days),
 		ID:      o.TicketID(t).String(),
 		Name:    ordersummary.TicketName(o.Code, t.Number),
 		Status:  t.Status.String(),
