@@ -1,12 +1,14 @@
 package frontend
 
 import (
+	"errors"
 	"net/http"
 	"net/url"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/seatwish"
@@ -115,4 +117,27 @@ func TestTicketsOfAPastDayAreNotSold(t *testing.T) {
 	b.requestHold(s, wishFor(seatwish.Kind{Section: fridays, Count: 1})).wantError(http.StatusConflict, "sold_out")
 	until(t, "the list has no Friday", func() bool { return b.get(s, "/e/dunes/seats").has(`id="tickets-1">Sold out`) })
 	b.hold(s, wishFor(seatwish.Kind{Section: passes, Count: 1}, seatwish.Kind{Section: saturdays, Count: 1}))
+}
+
+func TestCodesAndStaffCannotOversellADay(t *testing.T) {
+	spec := festivalSpec()
+	spec.Allocations = []eventspec.Allocation{{Name: "crew", Spans: []eventspec.Span{{Section: passes, Last: 4}}}}
+	g := newTestCluster(t, spec)
+	g.putCode("CREW-2468", holdfast.CodeTerms{Allocation: 1})
+	s := g.serve()
+	crew := wishFor(seatwish.Kind{Section: passes, Count: 2})
+	crew.Code = "CREW-2468"
+	newBrowser(t).hold(s, crew)
+	newBrowser(t).requestHold(s, crew).wantError(http.StatusConflict, "not_enough")
+
+	atTheCounter := func(places ...holdfast.SeatIndex) error {
+		_, err := g.client.StaffHold(t.Context(), client.StaffHoldRequest{Event: g.event,
+			Selections: []client.Selection{client.SeatIndexes(places)}})
+		return err
+	}
+	const firstSaturday = 20
+	if err := atTheCounter(firstSaturday, firstSaturday+1); !errors.Is(err, holdfast.NotEnough) {
+		t.Errorf("two tickets for the last place: %v", err)
+	}
+	must(t, atTheCounter(firstSaturday))
 }

@@ -2,6 +2,7 @@ package frontend
 
 import (
 	"net/url"
+	"strings"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -48,5 +49,15 @@ func TestBestSeatsForm(t *testing.T) {
 		b := newBrowser(t)
 		b.form(s, seats, "/e/gig/hold", form).wantRedirect(step.next)
 		b.get(s, step.next).want(200).wantText(step.shows)
+	}
+}
+
+func TestTheCheckoutShowsWhereTheSeatsAre(t *testing.T) {
+	s := newTestCluster(t, hallSpec("evening")).serve()
+	b := newBrowser(t)
+	b.form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"3"}}).wantRedirect("/e/evening/checkout")
+	dots := b.get(s, "/e/evening/checkout").find(`class="location".*d="([^"]+)"[^>]*></svg>`)
+	if n := strings.Count(dots, "M"); n != 3 {
+		t.Errorf("the drawing marks %d seats: %s", n, dots)
 	}
 }
