@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -44,8 +43,8 @@ func (s *Spec) DayEnds() (ends holdfast.DayEnds) {
 	}
 	// A shard knows no time zones. Without a local time, it takes the event to start at noon.
 	sinceMidnightMs := int64(12*hourMs) + starts.UnixMs%60_000
-	if wall, ok := starts.wallClock(); ok {
-		sinceMidnightMs = wall.Sub(wall.Truncate(24 * time.Hour)).Milliseconds()
+	if _, ms, ok := starts.wallClock(); ok {
+		sinceMidnightMs = ms
 	}
 	for at := starts.UnixMs - sinceMidnightMs + dayMs + NightEndsHour*hourMs; at < s.EndMs(); at += dayMs {
 		if len(ends) == holdfast.DaysMax-1 {
@@ -59,28 +58,22 @@ func (s *Spec) DayEnds() (ends holdfast.DayEnds) {
 	return append(ends, s.EndMs())
 }
 
-// wallClock returns the local time as if it were one of UTC, or false if there is none.
-func (t LocalTime) wallClock() (time.Time, bool) {
-	wall, err := time.Parse(time.DateTime[:min(len(t.Local), len(time.DateTime))], t.Local)
-	return wall, err == nil && t.Local != ""
-}
-
 // DaysAfterPostponement returns the days, moved by as many calendar days as the event's start. They keep their hours,
 // but a first day that starts with the event still does.
 func (s *Spec) DaysAfterPostponement(starts LocalTime) []Day {
 	shiftMs := starts.UnixMs - s.Details.Starts.UnixMs
-	days := int((shiftMs + int64(cmp.Compare(shiftMs, 0))*dayMs/2) / dayMs)
+	days := (shiftMs + int64(cmp.Compare(shiftMs, 0))*dayMs/2) / dayMs
 	offsetChangeMs := int64(0)
-	before, hadLocal := s.Details.Starts.wallClock()
-	after, hasLocal := starts.wallClock()
+	oldDay, oldMs, hadLocal := s.Details.Starts.wallClock()
+	newDay, newMs, hasLocal := starts.wallClock()
 	if hadLocal && hasLocal {
-		days = int(after.Unix()/(dayMs/1000) - before.Unix()/(dayMs/1000))
-		offsetChangeMs = shiftMs - (after.UnixMilli() - before.UnixMilli())
+		days = newDay - oldDay
+		offsetChangeMs = shiftMs - (days*dayMs + newMs - oldMs)
 	}
 	move := func(t *LocalTime) {
-		t.UnixMs += int64(days)*dayMs + offsetChangeMs
-		if wall, ok := t.wallClock(); ok {
-			t.Local = wall.AddDate(0, 0, days).Format(time.DateTime[:len(t.Local)])
+		t.UnixMs += days*dayMs + offsetChangeMs
+		if day, _, ok := t.wallClock(); ok {
+			t.Local = formatDate(day+days) + t.Local[dateBytes:]
 		}
 	}
 	return edited(s.Days, func(day *Day) {

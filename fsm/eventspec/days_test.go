@@ -55,3 +55,15 @@ func TestAPassIsAsScarceAsItsFullestDay(t *testing.T) {
 		}
 	}
 }
+
+func TestCalendarDaysAgreeWithPackageTime(t *testing.T) {
+	start := time.Date(1970, 1, 1, 9, 8, 7, 0, time.UTC)
+	first, _, _ := LocalTime{Local: start.Format(time.DateOnly)}.wallClock()
+	for n := range 160_000 {
+		at := start.AddDate(0, 0, n)
+		day, ms, ok := LocalTime{Local: at.Format(time.DateTime)}.wallClock()
+		if !ok || day != first+int64(n) || ms != start.UnixMilli() || formatDate(day) != at.Format(time.DateOnly) {
+			t.Fatalf("%v is day %d, %s, at %d ms", at, day-first, formatDate(day), ms)
+		}
+	}
+}

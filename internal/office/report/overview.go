@@ -206,7 +206,8 @@ func addDays(o *organizer.Overview, e *view.Event) {
 	for i, day := range e.Spec.Days {
 		row := organizer.DayPlaces{Name: day.Name, Capacity: int(day.Capacity)}
 		for t, tier := range e.Spec.Tiers {
-			if counts := e.Tiers[t]; !tier.Extra && tier.DaysOf(len(e.Spec.Days)).Has(i) {
+			counts := e.Tiers[t]
+			if !tier.Extra && tier.DaysOf(len(e.Spec.Days)).Has(i) {
 				row.Sold += counts.Sold
 				row.Held += counts.Held + counts.Paying
 				row.Free += counts.Free
