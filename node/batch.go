@@ -21,6 +21,9 @@ type Batch struct {
 	// Deadline is when the caller stops waiting. A batch that is still queued then is not executed. The zero value
 	// means no deadline.
 	Deadline time.Time
+	// Linger is how long the batch may wait for others to share its log entry, like linger.ms in Kafka. More than 5 ms
+	// count as 5 ms.
+	Linger time.Duration
 	// Done is called exactly once, from a goroutine of the node. It must not block, because the shard waits for it.
 	Done func(Reply)
 }

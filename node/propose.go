@@ -54,6 +54,8 @@ func (p *proposer) untilNextEntry() time.Duration {
 		return p.backOffUntil - now
 	case !p.serving:
 		return time.Hour // nothing is due; p.wake interrupts the sleep
+	case p.queue.len() > 0 && p.mayPropose(now):
+		return time.Until(p.lingerUntil)
 	}
 	until := time.Hour
 	if p.machineHasTimers {
@@ -112,6 +114,9 @@ func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 		p.emptyInFlight++
 		p.addInFlight(now, e)
 		return e, nil
+	}
+	if p.queue.len() > 0 && time.Now().Before(p.lingerUntil) {
+		return nil, nil
 	}
 	dueEvenIfEmpty := p.needsEmptyEntry(now)
 	if p.queue.len() == 0 && !dueEvenIfEmpty {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -413,4 +414,29 @@ func TestEntryAppendedInALaterTermHasNoClockDelta(t *testing.T) {
 		}
 		b.apply(e)
 	}
+}
+
+func TestLingeringBatchesAndReadsShareAnEntry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newProposerFixture(t)
+		b.setLeading(true)
+		b.apply(b.pack(1)[0])
+		lingering := b.batch(1)
+		lingering.Linger = time.Hour
+		if err := errors.Join(b.submit(lingering), b.enqueueRead(make(chan error, 1)), b.submit(lingering)); err != nil {
+			t.Fatal(err)
+		}
+		b.pack(0)
+		time.Sleep(b.untilNextEntry())
+		e := b.pack(1)[0]
+		if e.commandCount != 2 || len(e.reads) != 1 || time.Since(b.lingerUntil) != 0 {
+			t.Errorf("the entry has %d commands and %d reads", e.commandCount, len(e.reads))
+		}
+		b.apply(e)
+
+		if err := errors.Join(b.submit(lingering), b.submit(b.batch(1))); err != nil {
+			t.Fatal(err)
+		}
+		b.pack(1) // a batch in a hurry takes the others along
+	})
 }

@@ -27,6 +27,8 @@ const (
 	retryAfterElection  = 300 * time.Millisecond // retry delay if there is no leader
 	retryAfterDedupFull = time.Second            // retry delay if the deduplication table is full
 
+	lingerMax = 5 * time.Millisecond // see Batch.Linger
+
 	// The last 1/16 of the deduplication table is reserved for batches with Priority, so that buyers can still pay and
 	// release seats when new holds are refused.
 	dedupReserveDivisor = 16
@@ -86,6 +88,7 @@ type proposer struct {
 	emptyInFlight int                 // number of entries in flight that have no commands
 	stopwatch     holdclock.Stopwatch // measures the time that each entry adds to the hold clock
 	queuedSince   time.Duration       // Clock.Monotonic when a batch was added to the empty queue
+	lingerUntil   time.Time           // real time at which the queued batches must be packed; see Batch.Linger
 
 	// The next three fields are copied from the state machine after each log entry.
 	machineHasTimers bool       // something, such as a hold, will expire, so entries must keep advancing the hold clock
@@ -164,11 +167,15 @@ func (p *proposer) submit(b Batch) error {
 				retryAfterDedupFull)
 		}
 	}
-	if p.queue.len() == 0 {
+	isFirst := p.queue.len() == 0
+	if isFirst {
 		p.queuedSince = p.clock.Monotonic()
 	}
 	p.queue.push(b)
-	p.notify()
+	if until := time.Now().Add(min(b.Linger, lingerMax)); isFirst || until.Before(p.lingerUntil) {
+		p.lingerUntil = until
+		p.notify()
+	}
 	return nil
 }
 

@@ -121,6 +121,7 @@ func (c *claims) submitToNode(
 		Priority: summary.AllPriority,
 		Author:   author,
 		Deadline: time.Now().Add(wait),
+		Linger:   time.Duration(batch.GetLingerUs()) * time.Microsecond,
 		Done:     done,
 	})
 	return nil

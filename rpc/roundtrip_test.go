@@ -63,6 +63,7 @@ var notSet = []exempt{
 	field(func(v *command.PutEvent) any { return &v.Dates }, "see TestAnEditReachesAllDatesOrNone of eventplan"),
 	field(func(v *eventspec.Growth) any { return &v.Section }, "the description has one section"),
 	field(func(v *holdfast.Error) any { return &v.Subcode }, "nodes send none"),
+	field(func(v *api.Batch) any { return &v.LingerUs }, "only a busy client sets it, and it changes no result"),
 	field(func(v *api.Batch) any { return &v.Traces }, "see TestMonitoredSale of the command line"),
 	field(func(v *api.ReadRequests) any { return &v.Reads }, concurrent),
 	field(func(v *api.ReadAnswers) any { return &v.Answers }, concurrent),

@@ -20,11 +20,12 @@
 package api
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -86,6 +87,8 @@ type Batch struct {
 	Shard     uint32                 `protobuf:"varint,2,opt,name=shard,proto3" json:"shard,omitempty"`
 	Commands  []byte                 `protobuf:"bytes,3,opt,name=commands,proto3" json:"commands,omitempty"`                     // packed commands, see package internal/protocol/command
 	TimeoutMs uint32                 `protobuf:"varint,4,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"` // how long the client waits; 0: the server's default
+	// How long the leader may wait for other batches to share this one's log entry. It waits 5 ms at most.
+	LingerUs uint32 `protobuf:"varint,5,opt,name=linger_us,json=lingerUs,proto3" json:"linger_us,omitempty"`
 	// W3C traceparent of each sampled request with commands in this batch; at most 64 are used.
 	Traces        []string `protobuf:"bytes,70,rep,name=traces,proto3" json:"traces,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -146,6 +149,13 @@ func (x *Batch) GetCommands() []byte {
 func (x *Batch) GetTimeoutMs() uint32 {
 	if x != nil {
 		return x.TimeoutMs
+	}
+	return 0
+}
+
+func (x *Batch) GetLingerUs() uint32 {
+	if x != nil {
+		return x.LingerUs
 	}
 	return 0
 }
@@ -2223,13 +2233,14 @@ var File_holdfast_proto protoreflect.FileDescriptor
 
 const file_holdfast_proto_rawDesc = "" +
 	"\n" +
-	"\x0eholdfast.proto\x12\vholdfast.v1\"\x88\x01\n" +
+	"\x0eholdfast.proto\x12\vholdfast.v1\"\xa5\x01\n" +
 	"\x05Batch\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05shard\x18\x02 \x01(\rR\x05shard\x12\x1a\n" +
 	"\bcommands\x18\x03 \x01(\fR\bcommands\x12\x1d\n" +
 	"\n" +
-	"timeout_ms\x18\x04 \x01(\rR\ttimeoutMs\x12\x16\n" +
+	"timeout_ms\x18\x04 \x01(\rR\ttimeoutMs\x12\x1b\n" +
+	"\tlinger_us\x18\x05 \x01(\rR\blingerUs\x12\x16\n" +
 	"\x06traces\x18F \x03(\tR\x06traces\"\xde\x01\n" +
 	"\vBatchResult\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +

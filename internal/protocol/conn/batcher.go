@@ -16,6 +16,9 @@ import (
 // BatchMethod is a gRPC method that answers several requests at once.
 type BatchMethod[Q, A any] struct {
 	RequestsMax int // in one call
+	// Intervals is how many of the pacer's intervals pass between two calls of a busy client; 0 means 1. Use more for
+	// requests that are few, dear and in no hurry.
+	Intervals int
 	// Call sends the requests to one member, and returns one answer for each, in order. An error applies to all.
 	Call func(ctx context.Context, cc *grpc.ClientConn, requests []Q) ([]A, error)
 }
@@ -63,7 +66,7 @@ func (m *BatchMethod[Q, A]) Ask(ctx context.Context, c *Conn, cc *grpc.ClientCon
 	b.mu.Lock()
 	if now := time.Now(); !b.busy && !now.Before(b.nextSend) {
 		b.busy = true
-		b.nextSend = c.pacer.next(now)
+		b.nextSend = b.sendTimeAfter(now)
 		b.mu.Unlock()
 		defer b.handOver()
 		answers, err := b.call(ctx, []Q{request})
@@ -94,6 +97,11 @@ func (m *BatchMethod[Q, A]) Ask(ctx context.Context, c *Conn, cc *grpc.ClientCon
 	case <-c.ctx.Done():
 		return none, errClosed
 	}
+}
+
+// sendTimeAfter returns the earliest time for the next call after one that starts now.
+func (b *batcher[Q, A]) sendTimeAfter(now time.Time) time.Time {
+	return b.conn.pacer.next(now, max(b.Intervals, 1)).Add(b.conn.pacer.readDelay())
 }
 
 // handOver starts a goroutine that sends the waiting requests. If there are none, it marks the batcher as idle.
@@ -145,7 +153,7 @@ func (b *batcher[Q, A]) take() (batch []*batchedRequest[Q, A], requests []Q) {
 		b.waiting = b.waiting[1:]
 	}
 	if len(b.waiting) == 0 { // otherwise the next call is due at once
-		b.nextSend = b.conn.pacer.next(time.Now())
+		b.nextSend = b.sendTimeAfter(time.Now())
 	}
 	return batch, requests
 }

@@ -30,13 +30,19 @@ func (p *pacer) interval() time.Duration {
 	return p.intervalMax
 }
 
-// next returns the earliest time for the next batch after one that is sent now: the next multiple of the interval on
-// the wall clock. So a process wakes once for all its batches, and those of several processes reach the leader together
-// and share a log entry.
-func (p *pacer) next(now time.Time) time.Time {
-	interval := p.interval()
-	if interval <= 0 {
+// next returns the earliest time for the next batch after one that is sent now: the next multiple of so many intervals
+// on the wall clock. So a process wakes once for all its batches, and those of several processes reach the leader together.
+func (p *pacer) next(now time.Time, intervals int) time.Time {
+	period := time.Duration(intervals) * p.interval()
+	if period <= 0 {
 		return now
 	}
-	return now.Add(interval - time.Duration(now.UnixNano())%interval)
+	return now.Add(period - time.Duration(now.UnixNano())%period)
 }
+
+// linger returns how long the leader may hold a batch of commands that has waited for its time. The batches and reads
+// that are sent at that time then share one log entry, which also proves for the reads that the leader still leads.
+func (p *pacer) linger() time.Duration { return p.interval() / 8 }
+
+// readDelay returns how long after the commands the reads are sent, so that they find the commands lingering.
+func (p *pacer) readDelay() time.Duration { return p.linger() / 4 }

@@ -105,7 +105,11 @@ func (sc *shardConn) enqueue(call *call) error {
 func (sc *shardConn) sendLoop() {
 	var backoff retry.Backoff
 	for nextSend := (time.Time{}); sc.awaitWork(); {
-		time.Sleep(time.Until(nextSend))
+		var linger time.Duration
+		if wait := time.Until(nextSend); wait > 0 {
+			time.Sleep(wait)
+			linger = sc.conn.pacer.linger()
+		}
 		stream, err := sc.connect()
 		if err != nil {
 			sc.connectFailed(err)
@@ -118,21 +122,22 @@ func (sc *shardConn) sendLoop() {
 		// queue their next commands before the next batch is built. With 256 callers on two cores, this raises
 		// throughput by about 20%.
 		runtime.Gosched()
-		nextSend = sc.conn.pacer.next(time.Now())
-		if priority := sc.sendBatch(stream); priority && sc.conn.pacer.enabled() {
-			sc.sendBatch(stream) // the other commands must not wait for the next interval
+		nextSend = sc.conn.pacer.next(time.Now(), 1)
+		if priority := sc.sendBatch(stream, linger); priority && sc.conn.pacer.enabled() {
+			sc.sendBatch(stream, linger) // the other commands must not wait for the next interval
 		}
 	}
 	sc.drain(errClosed)
 }
 
 // sendBatch sends one batch, unless no call is queued. It reports whether that batch had priority.
-func (sc *shardConn) sendBatch(stream *leaderStream) (priority bool) {
+func (sc *shardConn) sendBatch(stream *leaderStream, linger time.Duration) (priority bool) {
 	b := sc.nextBatch(stream)
 	if b == nil {
 		return false
 	}
 	defer b.release()
+	b.msg.LingerUs = uint32(linger.Microseconds())
 	if err := stream.stream.Send(&b.msg); err != nil {
 		sc.retire(stream) // receiveLoop will see the error too, and fail the batch's calls
 	}
