@@ -131,6 +131,7 @@ func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, admittin
 		PaymentsTotal:  e.Totals.Payments,
 		Sessions:       int(queue.Sessions),
 		Browsing:       int(queue.Browsing),
+		BatchWait:      admission.FrontendBatchWait,
 	}
 	if state, err := g.lockLeaderState(); err == nil {
 		inputs.Report = state.latencyReports.Merged(g.leaseTime(), e.ID)

@@ -19,13 +19,18 @@ type Inputs struct {
 	Browsing       int    // open sessions that have no hold yet
 
 	Report // what the frontends measured in the last second
+	// BatchWait is the part of Report.HoldLatency for which a hold waits for its batch at any load. It says nothing about the
+	// servers, and so does not lower the gain.
+	BatchWait time.Duration
 }
 
 // Tuning constants. docs/concepts/admission.md gives their reasons.
 const (
 	// HoldGoal is the 90th-percentile latency of holds at the frontends at which the rate of admission stops rising.
-	HoldGoal     = 60 * time.Millisecond
-	checkoutGoal = 1500 * time.Millisecond // the same for checkouts, which include a call to the payment provider
+	HoldGoal = 60 * time.Millisecond
+	// FrontendBatchWait is Inputs.BatchWait for a frontend that sends a batch every 16 ms.
+	FrontendBatchWait = 14 * time.Millisecond
+	checkoutGoal      = 1500 * time.Millisecond // the same for checkouts, which include a call to the payment provider
 	// On slow networks and disks the goal for holds is this multiple of the fastest hold, if that is more.
 	fastestHoldFactor = 3
 
@@ -37,6 +42,11 @@ const (
 	initialRate = 100 // arrivals a second that are allowed before the servers have shown what they can do
 	gainMax     = 2   // the rate is at most this multiple of the throughput
 	rampUpGain  = 1.2 // above this gain, admission counts as speeding up rather than as limited by latency
+
+	// While both latency and CPU leave room, the rate exceeds the throughput by up to increaseMax arrivals a second: by
+	// all of them on idle machines, at a gain of fullRoomGain or more.
+	increaseMax  = 300
+	fullRoomGain = 1.5
 
 	silentStepsMax = 10 // a request that is not answered in this many seconds has timed out
 
@@ -85,7 +95,7 @@ func Resume(in Inputs, from Handover) *Controller {
 	}
 	if from.Rate > 0 {
 		c.floor = min(from.Rate, initialRate)
-		c.throughput = from.Rate / gain(from.HoldLatency, 0, in.FastestHold)
+		c.throughput = from.Rate / gain(in.withoutBatchWait(from.HoldLatency), 0, in.FastestHold)
 	}
 	// The sale so far counts as at most resumeWeight visitors, so that it does not outweigh what happens next.
 	const resumeWeight = 500
@@ -93,6 +103,10 @@ func Resume(in Inputs, from Handover) *Controller {
 	c.showUp.add(scale*float64(in.ArrivedTotal), scale*in.due(), 0)
 	c.pay.add(scale*float64(in.PaymentsTotal), scale*in.ended(), 0)
 	return c
+}
+
+func (in *Inputs) withoutBatchWait(latency time.Duration) time.Duration {
+	return max(latency-in.BatchWait, latency/4)
 }
 
 // due counts the called visitors who have arrived or have had time to.
@@ -121,7 +135,7 @@ func (c *Controller) Step(in Inputs, elapsed time.Duration) (count int, limitedB
 	c.last = in
 	c.HoldLatency = c.holds.median(in.HoldLatency)
 
-	g := gain(c.HoldLatency, c.checkouts.median(in.CheckoutLatency), in.FastestHold)
+	g := gain(in.withoutBatchWait(c.HoldLatency), c.checkouts.median(in.CheckoutLatency), in.FastestHold)
 	// The floor gets a sale going, whose throughput is still 0. It falls quickly on servers that are too weak for it.
 	seconds := floorRiseSeconds
 	if g < 1 {
@@ -130,10 +144,16 @@ func (c *Controller) Step(in Inputs, elapsed time.Duration) (count int, limitedB
 	c.floor = min(max(c.floor*math.Pow(g, dt/seconds), 1), initialRate)
 	floor := c.floor
 	if in.CPUBusy > 0 {
+		latencyRoom := min((g-1)/(fullRoomGain-1), 1)
 		// A frontend cannot time how long a request waited for the CPU before it was read, or in a proxy beside it.
 		g = min(g, max(math.Pow((1-in.CPUBusy)/(1-cpuGoal), 0.25), busyGain))
 		// Idle CPU time can serve its share of the initial rate, on top of what is being served.
-		floor = min(floor, max(c.throughput*min(g, 1)+initialRate*(1-in.CPUBusy/cpuGoal), busyFloor))
+		cpuRoom := 1 - in.CPUBusy/cpuGoal
+		floor = min(floor, max(c.throughput*min(g, 1)+initialRate*cpuRoom, busyFloor))
+		if latencyRoom > 0 && cpuRoom > 0 {
+			// The gain alone needs half a minute to get from a low throughput to a high one.
+			floor = max(floor, c.throughput+increaseMax*latencyRoom*cpuRoom)
+		}
 	}
 	c.Rate = max(c.throughput*g, floor)
 

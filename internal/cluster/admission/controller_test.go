@@ -43,8 +43,8 @@ func TestRateFollowsLatency(t *testing.T) {
 		"slow checkouts":       {Report{CheckoutLatency: 20 * time.Second}, 1, 3, holdfast.LimitedByLatency},
 		"ordinary checkouts":   {Report{CheckoutLatency: time.Second}, 2000, 1e5, holdfast.LimitedByRampUp},
 		"nodes that are far":   {Report{HoldLatency: 100 * ms, FastestHold: 80 * ms}, 150, 500, holdfast.LimitedByRampUp},
-		"half-busy machines":   {Report{HoldLatency: 3 * ms, CPUBusy: 0.5}, 300, 1000, holdfast.LimitedByRampUp},
-		"nearly busy machines": {Report{HoldLatency: 3 * ms, CPUBusy: 0.8}, 60, 100, holdfast.LimitedByLatency},
+		"half-busy machines":   {Report{HoldLatency: 3 * ms, CPUBusy: 0.5}, 1000, 2000, holdfast.LimitedByRampUp},
+		"nearly busy machines": {Report{HoldLatency: 3 * ms, CPUBusy: 0.8}, 150, 250, holdfast.LimitedByLatency},
 		"saturated machines":   {Report{HoldLatency: 3 * ms, CPUBusy: 1}, busyFloor, busyFloor + 3, holdfast.LimitedByLatency},
 		"saturated and slow":   {Report{HoldLatency: time.Second, CPUBusy: 1}, 1, 3, holdfast.LimitedByLatency},
 		"the provider's limit": {Report{OrdersPerSecondMax: 25}, 25, 28, holdfast.LimitedByProvider},
@@ -166,5 +166,26 @@ func TestBusyMachinesLowerTheFloor(t *testing.T) {
 	}
 	if c.Rate < 34 || c.Rate > 36 {
 		t.Errorf("saturated machines that serve 50 a second get %.0f", c.Rate)
+	}
+}
+
+func TestIdleMachinesWithFastHoldsSpeedUpQuickly(t *testing.T) {
+	for _, c := range []struct {
+		report      Report
+		least, most float64
+	}{
+		{Report{HoldLatency: 10 * time.Millisecond, CPUBusy: 0.3}, 245, 255},
+		{Report{HoldLatency: HoldGoal, CPUBusy: 0.3}, 50, 100}, // the nodes are at their limit
+		{Report{HoldLatency: 10 * time.Millisecond, CPUBusy: 0.9}, 49, 51},
+	} {
+		controller := Resume(Inputs{}, Handover{})
+		in := Inputs{Report: c.report}
+		for range 20 {
+			in.ArrivedTotal += 50
+			controller.Step(in, time.Second)
+		}
+		if controller.Rate < c.least || controller.Rate > c.most {
+			t.Errorf("%+v: %.0f a second after 50", c.report, controller.Rate)
+		}
 	}
 }
