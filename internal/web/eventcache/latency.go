@@ -75,7 +75,7 @@ func (c *Cache) ReportLatencies(
 		for _, r := range reports {
 			r.CPUPercent = cpuPercent
 			r.Frontend = frontendName
-			r.OrdersPerMinute = uint32(math.Ceil(paymentsPerSecond(r.account) * 60 / float64(max(movingQueues[r.account], 1))))
+			r.OrdersPerMinute = r.shareOfLimit(paymentsPerSecond, movingQueues)
 			c.wg.Go(func() {
 				ctx, cancel := context.WithTimeout(c.ctx, time.Second)
 				defer cancel()
@@ -90,6 +90,20 @@ func (c *Cache) ReportLatencies(
 type accountReport struct {
 	query.LatencyReport
 	account string
+	isFree  bool // the event takes no payments, so it has no limit and needs no share of one
+}
+
+func newAccountReport(e *Event) accountReport {
+	rules := &e.Spec().PaymentRules
+	return accountReport{query.LatencyReport{Event: e.Ref}, rules.Account, !rules.Enabled()}
+}
+
+// shareOfLimit returns the orders a minute that the provider allows the event, or 0 for no limit.
+func (r *accountReport) shareOfLimit(paymentsPerSecond func(account string) float64, movingQueues map[string]int) uint32 {
+	if r.isFree {
+		return 0
+	}
+	return uint32(math.Ceil(paymentsPerSecond(r.account) * 60 / float64(max(movingQueues[r.account], 1))))
 }
 
 // takeLatencies collects and resets the request latencies of all cached events, and updates c.waitingVisitors.
@@ -102,7 +116,7 @@ func (c *Cache) takeLatencies() (reports []accountReport, movingQueues map[strin
 		if e.Room() != e { // its requests count for the room
 			continue
 		}
-		r := accountReport{query.LatencyReport{Event: e.Ref}, e.Spec().PaymentRules.Account}
+		r := newAccountReport(e)
 		v := e.RoomSummary(c.cfg.Now())
 		visitors += v.waitingVisitors()
 		r.Holds, r.Hold, r.FastestHold = e.HoldLatencies.take()
@@ -115,7 +129,7 @@ func (c *Cache) takeLatencies() (reports []accountReport, movingQueues map[strin
 			continue
 		}
 		moving := v.Queue.Joined > uint32(v.Queue.CalledUpTo) && !v.Queue.Paused && !v.NoneLeft()
-		if moving {
+		if moving && !r.isFree {
 			movingQueues[r.account]++
 		}
 		if moving || r.Holds+r.Checkouts > 0 {
