@@ -51,20 +51,25 @@ func (m *Machine) createEvent(id holdfast.EventID, expectedVersion uint32, spec 
 		return holdfast.EventsFull
 	}
 
+	e := m.addEvent(id, spec)
+	e.life.FirstDate = m.firstDateOf(spec.ShowKey())
+	m.addDate(e)
+	e.life.Season = m.state.seasonOfNewDate(e)
+	m.announce(e)
+	return holdfast.OK
+}
+
+// addEvent adds an event that has no records yet, and is no date of a show yet.
+func (m *Machine) addEvent(id holdfast.EventID, spec *eventspec.Spec) *event {
 	e := &event{
 		id: id, index: uint16(len(m.state.events)), version: 1, spec: spec, termsVersion: 1,
 	}
 	e.phaseIndex = spec.PhaseAt(m.state.wallMs)
 	e.setRules()
 	e.units.SetSpec(spec, spec.AllocationsAt(m.state.wallMs))
-
-	e.life.FirstDate = m.firstDateOf(spec.ShowKey())
 	m.state.events = append(m.state.events, e)
 	m.eventIndex[id] = e.index
-	m.addDate(e)
-	e.life.Season = m.state.seasonOfNewDate(e)
-	m.announce(e)
-	return holdfast.OK
+	return e
 }
 
 // hasPayments reports whether any payment was ever started for the event.

@@ -148,13 +148,16 @@ func (m *Machine) changeVenue(e *event, c *command.ChangeVenue) holdfast.Outcome
 	return holdfast.OK
 }
 
-// deleteEvent replaces an unused draft with a placeholder.
+// deleteEvent replaces an unused draft, or the copy of a rehearsal, with a placeholder.
 func (m *Machine) deleteEvent(c *command.DeleteEvent) holdfast.Outcome {
 	e := m.event(c.Event)
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
 	case e.spec.Status == eventspec.StatusDeleted:
+		return holdfast.OK
+	case e.spec.IsRehearsal():
+		m.deleteRehearsal(e)
 		return holdfast.OK
 	case !m.isUnused(e) || e.spec.Published(e.saleState, holdfast.QueueUnopened):
 		return e.refuse(c, conflict("status",

@@ -89,7 +89,6 @@ func (m *Machine) extractEvent(e *event, to holdfast.ShardID, audit auditlog.Log
 	m.noteDeparture(e)
 
 	old := m.state
-	others := slices.DeleteFunc(slices.Clone(m.state.events), func(x *event) bool { return x == e })
 	exported := old.withoutEvents()
 	exported.commandOutcomes = dedup.NewTable(1)
 	exported.endedHolds = dedup.NewEndedHolds()
@@ -100,6 +99,14 @@ func (m *Machine) extractEvent(e *event, to holdfast.ShardID, audit auditlog.Log
 	_, err := (&StateView{shard: to, state: exported, pin: &container.Pin{}}).WriteTo(&data)
 	invariant.Require(err == nil, "an event cannot be exported: %v", err)
 
+	m.dropEvents(e)
+	return data.Bytes()
+}
+
+// dropEvents takes events and their records out of memory. It copies all other records, and rebuilds the indexes.
+func (m *Machine) dropEvents(dropped ...*event) {
+	old := m.state
+	others := slices.DeleteFunc(slices.Clone(old.events), func(e *event) bool { return slices.Contains(dropped, e) })
 	m.state = old.withoutEvents()
 	m.state.audit = old.audit
 	m.state.moves = old.moves
@@ -111,7 +118,6 @@ func (m *Machine) extractEvent(e *event, to holdfast.ShardID, audit auditlog.Log
 	m.state.accessCodes.SetSeed(m.hashSeed)
 	m.state.takeEvents(&old, others...)
 	m.rebuildIndexes(m.hashSeed)
-	return data.Bytes()
 }
 
 // hasRefundEffects reports whether the outbox contains refunds for the event. If so, the event cannot move to another

@@ -57,8 +57,13 @@ func (m *Machine) setCaptureDeadline(payment uint32, captureBeforeMs int64) {
 	m.scheduleEffect(slot)
 }
 
-// addEffect gives an effect its ID, adds it to the outbox, and schedules it.
+// addEffect gives an effect its ID, adds it to the outbox, and schedules it. It drops the mails and webhooks of a
+// rehearsal, and then returns 0.
 func (m *Machine) addEffect(effect effectRecord) uint32 {
+	isMessage := effect.Kind == holdfast.EffectReceipt || effect.Kind == holdfast.EffectNotify
+	if isMessage && m.state.events[effect.Event].spec.IsRehearsal() {
+		return 0
+	}
 	m.state.lastEffectID++
 	effect.ID = m.state.lastEffectID
 	effect.NotBefore = m.state.clock

@@ -48,6 +48,7 @@ func (s *Server) checkQuotas(ctx context.Context, user holdfast.User, batch []by
 	if err != nil {
 		return nil, err
 	}
+	delete(changes, eventspec.RehearsalOrganization) // it has the copy of one show at a time, which is within its own quotas
 	var entered []*meter
 	release = func() {
 		for _, m := range entered {

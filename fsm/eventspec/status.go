@@ -77,3 +77,11 @@ func (s *Spec) Published(sale holdfast.SaleState, queue holdfast.QueueState) boo
 
 // NoReturns is a value for Postponement.RefundUntil: buyers cannot return their tickets themselves.
 const NoReturns = "none"
+
+// RehearsalOrganization owns the hidden copies of events that rehearsals sell. It has no users, so no organization's
+// books, lists or webhooks have these orders.
+const RehearsalOrganization = "holdfast-rehearsals"
+
+// IsRehearsal reports whether the event is such a copy. Its orders cause no mails or webhooks, and it can be deleted with
+// all of them.
+func (s *Spec) IsRehearsal() bool { return s.Organization == RehearsalOrganization }

@@ -1,11 +1,15 @@
 package crowd
 
 import (
+	"bytes"
 	"cmp"
+	"compress/gzip"
 	"context"
 	"encoding/json"
+	"io"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -68,6 +72,9 @@ func (b *buyer) fetch(ctx context.Context, path string) (*resource, error) {
 		r.Resource, err = b.Get(ctx, path)
 		return err
 	})
+	if err == nil && r.Gzipped && isRead(path) {
+		r.Body, err = gunzip(r.Body)
+	}
 	r.expires = time.Now().Add(r.SharedFor)
 	r.document = sync.OnceValues(func() (*queue.StatusDocument, error) {
 		d := &queue.StatusDocument{}
@@ -76,12 +83,29 @@ func (b *buyer) fetch(ctx context.Context, path string) (*resource, error) {
 	return r, err
 }
 
+// isRead reports whether buyers look into a response. They only download static files, pictures and seat maps.
+func isRead(path string) bool {
+	return strings.HasSuffix(path, "/queue") || strings.HasPrefix(path, "/o/") ||
+		strings.HasPrefix(path, "/e/") && !strings.Contains(path, "/picture")
+}
+
+func gunzip(packed []byte) ([]byte, error) {
+	text, err := gzip.NewReader(bytes.NewReader(packed))
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(text)
+}
+
 // load fetches a path whose response is the same for all buyers. It uses the simulated CDN if that is enabled.
 func (b *buyer) load(ctx context.Context, path string) (*resource, error) {
 	if !b.cfg.CDN {
 		return b.fetch(ctx, path)
 	}
 	r, hit, err := b.cdn.get(path, path != b.pagePath(""), func() (*resource, error) { return b.fetch(ctx, path) })
+	if hit && strings.HasSuffix(path, "/queue") {
+		b.Live.PollsCached.Add(1)
+	}
 	if hit {
 		b.Live.FromCDN.Add(1)
 		b.sent++
@@ -121,7 +145,7 @@ func (b *buyer) pagePath(suffix string) string { return "/e/" + b.eventName() + 
 func (b *buyer) apiPath(suffix string) string  { return "/api/v1/events/" + b.eventName() + suffix }
 
 // eventName returns the date that the buyer has chosen, and before that the event of the waiting room.
-func (b *buyer) eventName() string { return cmp.Or(b.date, b.cfg.Event.Spec.Name) }
+func (b *buyer) eventName() string { return cmp.Or(b.date, b.event.Spec.Name) }
 
 func (b *buyer) chooseDate(name string) {
 	b.date = name
@@ -130,8 +154,8 @@ func (b *buyer) chooseDate(name string) {
 
 // preferredDates returns the dates of a tour in the buyer's order. Each is the favourite of equally many buyers.
 func (b *buyer) preferredDates() []string {
-	first := b.buyerNumber % max(len(b.cfg.Dates), 1)
-	return slices.Concat(b.cfg.Dates[first:], b.cfg.Dates[:first])
+	first := b.buyerNumber % max(len(b.brief.Dates), 1)
+	return slices.Concat(b.brief.Dates[first:], b.brief.Dates[:first])
 }
 
 // openSeatMap loads the page with the seat map, and follows its changes until stop is called.

@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"syscall"
 	"time"
 
+	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
@@ -69,7 +71,7 @@ func (crowd *Crowd) newBuyer(state waiter, cookies string) *buyer {
 	n := state.buyerNumber
 	b.rng = rand.New(&b.random)
 	b.Visitor = visitor.New(
-		visitor.Config{Frontends: crowd.frontends[n%len(crowd.frontends)], Event: crowd.cfg.Event.Spec.Name,
+		visitor.Config{Frontends: crowd.frontends[n%len(crowd.frontends)], Event: crowd.event.Spec.Name,
 			HTTP: crowd.http, Browser: true, Cookies: cookies, Patience: patience, OnRetry: crowd.recordRetry,
 			Address: visitor.NumberedAddress(n)},
 	)
@@ -81,7 +83,7 @@ func (b *buyer) end(result outcome) {
 	b.updateRecord(func(r *Record) {
 		r.outcomes[result]++
 		if b.joined {
-			r.Visits = append(r.Visits, Visit{Buyer: b.key.Buyer(), Number: b.queueNumber, Admitted: b.admitted,
+			r.Visits = append(r.Visits, rehearsal.Visit{Buyer: b.key.Buyer(), Number: b.queueNumber, Admitted: b.admitted,
 				Bought: result == bought, Left: b.left})
 		}
 	})
@@ -93,6 +95,9 @@ func (crowd *Crowd) recordRetry(err error) {
 	code := "unreachable"
 	if p, ok := errors.AsType[*visitor.APIError](err); ok {
 		code = p.Code
+	}
+	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.EADDRNOTAVAIL) {
+		crowd.outOfConnections.Store(true)
 	}
 	crowd.updateRecord(func(r *Record) { r.Retried[code]++ })
 }
@@ -216,7 +221,7 @@ func (b *buyer) requestWrite(ctx context.Context, send func(context.Context) err
 // searchDates looks for seats on the map. For a tour it opens the list of dates first, and goes on to the next date when
 // one is sold out.
 func (b *buyer) searchDates(ctx context.Context) (hold buyerHold, result outcome) {
-	if len(b.cfg.Dates) == 0 {
+	if len(b.brief.Dates) == 0 {
 		return b.searchMap(ctx)
 	}
 	if err := b.open(ctx, "/dates"); err != nil {

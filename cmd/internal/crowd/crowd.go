@@ -1,5 +1,6 @@
-// Package crowd simulates the buyers in a ticket sale, for "holdfast demo" and "holdfast bench minute". The buyers send
-// the same requests as browsers, wait in the queue, compete for good seats, and pay at the payment sandbox.
+// Package crowd simulates the buyers in a ticket sale, for "holdfast rehearse", "holdfast demo" and "holdfast bench
+// minute". The buyers send the same requests as browsers, wait in the queue, compete for good seats, and pay at the payment
+// sandbox. Start with Crowd.Play.
 //
 // The load is open-loop: buyers arrive on schedule even if the frontends are slow, and latency is measured from the
 // time at which a request was due. A buyer who waits in the queue has no goroutine between polls, and takes about 100
@@ -20,17 +21,17 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
 
-// Config describes a crowd. All fields but Seed, CDN, EagerPolling and WishPercent are required.
+// Config describes how a crowd reaches the shop, and how its buyers pay. Frontends and Provider are required.
 type Config struct {
 	Frontends []string // base URLs
 	Provider  string   // base URL of the payment sandbox
-	Event     view.Event
-	// Dates has the names of all dates that share the waiting room of Event and have its hall; it may be empty.
-	Dates []string
-	Seed  uint64
+	// RehearsalKey is set if the shop is a real site: see rehearsal.VisitorHeader.
+	RehearsalKey string
 	// CDN puts a shared HTTP cache, which obeys Cache-Control headers, between the buyers and the frontends.
 	CDN bool
 	// EagerPolling makes buyers near the front of the queue poll several times a second, so that the last seats sell
@@ -40,14 +41,24 @@ type Config struct {
 	// are never finished.
 	PayMin, PayMax time.Duration
 	AbandonPercent int
-	WishPercent    int // the percentage of buyers who have a seat wish
+}
+
+// Realistic returns cfg with buyers who need 1 to 3 s for a payment, and abandon a tenth of them.
+func (cfg Config) Realistic() Config {
+	cfg.PayMin = time.Second
+	cfg.PayMax = 3 * time.Second
+	cfg.AbandonPercent = 10
+	cfg.EagerPolling = false
+	return cfg
 }
 
 // Crowd simulates the buyers of one sale. It is safe for concurrent use.
 type Crowd struct {
 	Live Counters
 
-	cfg Config
+	cfg   Config
+	brief rehearsal.Brief
+	event view.Event
 	// frontends[i] is the list cfg.Frontends, rotated by i positions. Different buyers use different rotations, which
 	// spreads the load evenly over the frontends.
 	frontends      [][]string
@@ -60,6 +71,9 @@ type Crowd struct {
 
 	visits sync.WaitGroup
 
+	openedAt         atomic.Int64 // when the sale opened, as an offset from epoch
+	outOfConnections atomic.Bool  // this machine has had no file or port for a connection
+
 	mu           sync.Mutex
 	record       Record
 	queueNumbers map[uint32]struct{}         // queue numbers that buyers received
@@ -70,6 +84,7 @@ type Crowd struct {
 type Counters struct {
 	Arrived, InQueue, Shopping atomic.Int64 // numbers of buyers
 	Answers, FromCDN           atomic.Int64 // requests answered by frontends and by the CDN, respectively
+	Polls, PollsCached         atomic.Int64 // of the queue's shared status, and those that a cache has answered
 	Orders, PaidMinor          atomic.Int64 // totals of confirmed sales
 	// SeatRequests counts all that browsers ask of a frontend or the CDN between their turn and the checkout's form.
 	SeatRequests, RefusedHolds atomic.Int64
@@ -101,11 +116,27 @@ func (p pools) CloseIdleConnections() {
 	p.others.CloseIdleConnections()
 }
 
-// New returns a crowd that has no buyers yet. Arrive adds them.
-func New(cfg Config) *Crowd {
-	crowd := &Crowd{cfg: cfg, queueNumbers: map[uint32]struct{}{}, pollSlots: map[time.Duration]*pollSlot{},
-		record: Record{Unconfirmed: map[holdfast.HoldID]bool{}, Refused: map[string]int{}, Retried: map[string]int{}},
-		http:   &http.Client{Transport: pools{arrivals: newPool(), others: newPool()}}}
+// Join asks a site for a part of its crowd. Play sends those buyers.
+func Join(ctx context.Context, site rehearsal.Site, cfg Config) (*Crowd, error) {
+	brief, err := site.Join(ctx, rehearsal.JoinRequest{Name: visitor.NewKey()})
+	if err != nil {
+		return nil, err
+	}
+	event, err := brief.Event()
+	if err != nil {
+		return nil, err
+	}
+	return newCrowd(cfg, brief, event), nil
+}
+
+func newCrowd(cfg Config, brief rehearsal.Brief, event view.Event) *Crowd {
+	crowd := &Crowd{cfg: cfg, brief: brief, event: event, queueNumbers: map[uint32]struct{}{},
+		pollSlots: map[time.Duration]*pollSlot{}, record: Record{Refused: map[string]int{}, Retried: map[string]int{}}}
+	connections := pools{arrivals: newPool(), others: newPool()}
+	crowd.http = &http.Client{Transport: connections}
+	if cfg.RehearsalKey != "" {
+		crowd.http.Transport = &siteTransport{pools: connections, crowd: crowd}
+	}
 	for i := range cfg.Frontends {
 		crowd.frontends = append(crowd.frontends, slices.Concat(cfg.Frontends[i:], cfg.Frontends[:i]))
 	}
@@ -113,9 +144,9 @@ func New(cfg Config) *Crowd {
 	return crowd
 }
 
-// Arrive starts the given number of buyers, evenly spread over the time window. It returns once each has joined the
-// queue or left. The buyers then continue in the background; use Wait to wait for them.
-func (crowd *Crowd) Arrive(ctx context.Context, buyers int, window time.Duration) {
+// arrive starts the given number of buyers, evenly spread over the time window. It returns once each has joined the
+// queue or left. The buyers then continue in the background; use wait to wait for them.
+func (crowd *Crowd) arrive(ctx context.Context, buyers int, window time.Duration) {
 	var joining sync.WaitGroup
 	defer joining.Wait()
 	began := time.Now()
@@ -124,10 +155,10 @@ func (crowd *Crowd) Arrive(ctx context.Context, buyers int, window time.Duration
 		if !timing.Sleep(ctx, time.Until(due)) {
 			return
 		}
-		n := crowd.Live.Arrived.Add(1)
-		b := crowd.newBuyer(waiter{buyerNumber: int(n), random: *rand.NewPCG(crowd.cfg.Seed, uint64(n))}, "")
+		n := int64(crowd.brief.VisitorsBefore) + crowd.Live.Arrived.Add(1)
+		b := crowd.newBuyer(waiter{buyerNumber: int(n), random: *rand.NewPCG(crowd.brief.Plan.Seed, uint64(n))}, "")
 		crowd.visits.Add(1)
-		joining.Go(func() { b.arrive(ctx, due) })
+		joining.Go(func() { b.enter(ctx, due) })
 	}
 }
 
@@ -149,9 +180,9 @@ func Probe(ctx context.Context, request func() error) (l Latencies) {
 	return l
 }
 
-// Wait waits until all buyers have left. Call it after Arrive has returned, with the same ctx.
-func (crowd *Crowd) Wait(ctx context.Context) {
-	defer context.AfterFunc(ctx, crowd.Reload)()
+// wait waits until all buyers have left. Call it after arrive has returned, with the same ctx.
+func (crowd *Crowd) wait(ctx context.Context) {
+	defer context.AfterFunc(ctx, crowd.reload)()
 	crowd.visits.Wait()
 	crowd.Disconnect()
 }
@@ -159,8 +190,8 @@ func (crowd *Crowd) Wait(ctx context.Context) {
 // Disconnect closes the connections that are not in use.
 func (crowd *Crowd) Disconnect() { crowd.http.CloseIdleConnections() }
 
-// Reload makes all waiting buyers poll immediately.
-func (crowd *Crowd) Reload() {
+// reload makes all waiting buyers poll immediately.
+func (crowd *Crowd) reload() {
 	crowd.mu.Lock()
 	defer crowd.mu.Unlock()
 	for _, slot := range crowd.pollSlots {
@@ -182,7 +213,7 @@ func (crowd *Crowd) Record() Record {
 	crowd.mu.Lock()
 	defer crowd.mu.Unlock()
 	r := crowd.record
-	r.Unconfirmed = maps.Clone(r.Unconfirmed)
+	r.EntriesLost = r.outcomes[entryLost]
 	r.Refused = maps.Clone(r.Refused)
 	r.Retried = maps.Clone(r.Retried)
 	r.QueueNumbers = len(crowd.queueNumbers)

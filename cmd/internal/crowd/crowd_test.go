@@ -6,17 +6,21 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"runtime"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
 
 func TestBuyerReportsEarlyExpiry(t *testing.T) {
-	w := New(Config{})
+	w := newCrowd(Config{}, rehearsal.Brief{}, view.Event{})
 	b := &buyer{Crowd: w}
 	held := func(left time.Duration) buyerHold { return buyerHold{earliestExpiry: time.Now().Add(left)} }
 	expired := &visitor.APIError{Code: holdfast.HoldExpired.String()}
@@ -38,7 +42,7 @@ func TestBuyerReportsEarlyExpiry(t *testing.T) {
 	}
 	id := holdfast.HoldID{1}
 	hold := buyerHold{Hold: visitor.Hold{ID: id.String(), Seats: []visitor.Seat{{Index: 3}}}}
-	if how := b.leaveUnconfirmed(hold, paidUnconfirmed); how != paidUnconfirmed || !w.record.Unconfirmed[id] {
+	if how := b.leaveUnconfirmed(hold, paidUnconfirmed); how != paidUnconfirmed || !slices.Contains(w.record.Unconfirmed, id) {
 		t.Error("a payment without a known result must count as a possible sale")
 	}
 	if how := b.recordSale(hold, visitor.Checkout{},
@@ -93,7 +97,7 @@ func testCrowd(t *testing.T, serve http.HandlerFunc) *Crowd {
 		serve(w, r)
 	}))
 	t.Cleanup(shop.Close)
-	return New(Config{Frontends: []string{shop.URL}, CDN: true})
+	return newCrowd(Config{Frontends: []string{shop.URL}, CDN: true}, rehearsal.Brief{}, view.Event{})
 }
 
 // Buyers must arrive on schedule without waiting for earlier requests. The fake frontend withholds its responses until
@@ -112,9 +116,9 @@ func TestArrivalsDoNotWaitForTheShop(t *testing.T) {
 		<-all
 	})
 	ctx, cancel := context.WithCancel(t.Context())
-	w.Arrive(ctx, buyers, window)
+	w.arrive(ctx, buyers, window)
 	cancel()
-	w.Wait(ctx)
+	w.wait(ctx)
 	r := w.Record()
 	if p50, _ := r.Joins.Percentiles(); len(r.Joins) != buyers || p50 < float64(window.Milliseconds())*0.45 {
 		t.Errorf("%d joins with a median of %v ms; it must include the wait for the shop", len(r.Joins), p50)
@@ -131,13 +135,30 @@ func TestWaitingBuyersHaveNoGoroutine(t *testing.T) {
 		fmt.Fprint(w, `{"page":"before_draw","poll_max_ms":300000}`)
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer w.Wait(ctx)
+	defer w.wait(ctx)
 	defer cancel()
-	w.Arrive(ctx, buyers, 500*time.Millisecond)
+	w.arrive(ctx, buyers, 500*time.Millisecond)
 	for w.Live.FromCDN.Load() == 0 || runtime.NumGoroutine() > buyers/20 || w.Live.InQueue.Load() != buyers {
 		w.Disconnect()
 		if !timing.Sleep(ctx, 50*time.Millisecond) {
 			t.Fatalf("%d goroutines for %d waiting buyers", runtime.NumGoroutine(), w.Live.InQueue.Load())
+		}
+	}
+}
+
+func TestTheCrowdSaysWhenItsMachineIsTheLimit(t *testing.T) {
+	for want, tick := range map[string]struct{ took, cpu time.Duration }{
+		"":              {strainTick + 5*time.Millisecond, strainTick / 2},
+		"all its cores": {strainTick, strainTick},
+		"were late":     {2 * strainTick, strainTick / 2},
+	} {
+		var m strainMeter
+		for range 10 {
+			m.add(tick.took, tick.cpu)
+			m.add(strainTick, 0)
+		}
+		if got := m.verdict(); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%+v: %q", tick, got)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
@@ -33,6 +34,10 @@ func (b *buyer) pay(ctx context.Context, hold buyerHold) outcome {
 	b.updateRecord(func(r *Record) { r.Checkouts = append(r.Checkouts, sampleSince(asked)) })
 	if err != nil {
 		return b.checkRefusal("begin payment", hold, err)
+	}
+	if c.Order != "" { // there is nothing to pay
+		defer b.openOrder(ctx, c.Order)
+		return b.recordSale(hold, c, c.Order)
 	}
 	hold.earliestExpiry = sent.Add(time.Duration(c.RemainingMs) * time.Millisecond)
 	if b.chance(b.cfg.AbandonPercent) {
@@ -90,7 +95,7 @@ func (b *buyer) cards() []string {
 // then accepts an order for this hold, even though the buyer saw no confirmation.
 func (b *buyer) leaveUnconfirmed(hold buyerHold, result outcome) outcome {
 	if id, err := holdfast.ParseHoldID(hold.ID); err == nil {
-		b.updateRecord(func(r *Record) { r.Unconfirmed[id] = true })
+		b.updateRecord(func(r *Record) { r.Unconfirmed = append(r.Unconfirmed, id) })
 	}
 	return result
 }
@@ -131,7 +136,7 @@ func (b *buyer) recordSale(hold buyerHold, c visitor.Checkout, order string) out
 		b.recordHoldViolation("%s became %s", hold.ID, order)
 		return unanswered
 	}
-	t := Sale{
+	t := rehearsal.Purchase{
 		Order: id.Order(),
 		Buyer: b.key.Buyer(),
 		Amount: holdfast.Money{

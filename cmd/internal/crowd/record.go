@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
 
@@ -38,35 +38,14 @@ var outcomeNames = [outcomeCount]string{
 
 func (e outcome) String() string { return outcomeNames[e] }
 
-// Sale is a purchase that a frontend confirmed to a buyer.
-type Sale struct {
-	Order  holdfast.OrderID
-	Buyer  holdfast.BuyerID
-	Seats  []holdfast.SeatIndex
-	Amount holdfast.Money
-}
-
-// Visit says how the visit of a buyer with a queue entry ended.
-type Visit struct {
-	Buyer    holdfast.BuyerID
-	Number   holdfast.QueueNumber
-	Admitted bool // was told that the wait was over
-	Bought   bool // was told that the seats were sold
-	Left     bool // was told that the entry had left the queue
-}
-
-// Record collects the responses that the buyers received. After the sale, it is checked against the cluster's state.
+// Record collects the responses that the buyers received.
 type Record struct {
-	Confirmed        []Sale
-	Visits           []Visit                  // one for each buyer who had a queue entry and has gone
-	Unconfirmed      map[holdfast.HoldID]bool // holds that may have been paid without the buyer learning of it
-	HoldViolations   []string                 // holds that ended before the time that the buyer was told
-	QueueNumbers     int                      // count of distinct queue numbers that buyers received
-	DuplicateNumbers int                      // count of queue numbers that were issued twice
-	Refused          map[string]int           // number of refused requests, by error code
-	Retried          map[string]int           // number of retried requests, by error code
+	rehearsal.Told
+	Refused map[string]int // number of refused requests, by error code
+	Retried map[string]int // number of retried requests, by error code
 
 	Joins, Holds, Checkouts Latencies
+	Waits                   Latencies // from the opening, or a later arrival, until the turn
 
 	outcomes [outcomeCount]int
 	acks     Latencies // the acknowledged writes
@@ -94,9 +73,6 @@ func (r *Record) Answered() (answered, dropped int) {
 
 // JoinsRefused counts the buyers who could not join the queue and were told why.
 func (r *Record) JoinsRefused() int { return r.outcomes[joinRefused] }
-
-// EntriesLost counts the buyers who were told that their queue entry does not exist.
-func (r *Record) EntriesLost() int { return r.outcomes[entryLost] }
 
 // PaidTooLate counts the buyers whose hold expired while they tried to pay.
 func (r *Record) PaidTooLate() int { return r.outcomes[paidTooLate] }

@@ -70,7 +70,7 @@ func (b *buyer) fetchAvailability(ctx context.Context) (sale availability, err e
 	}); err == nil {
 		err = json.Unmarshal(doc, &sale)
 	}
-	for _, extra := range b.cfg.Event.Spec.Extras() {
+	for _, extra := range b.event.Spec.Extras() {
 		if int(extra) < len(sale.Sections) {
 			sale.Sections[extra].Free = 0
 		}
@@ -140,7 +140,7 @@ func (b *buyer) firstChoice(count int) visitor.SeatSelection {
 			General: &visitor.General{Section: int(b.general[b.rng.IntN(len(b.general))]), Count: count},
 		}
 	}
-	tier := b.rng.IntN(len(b.cfg.Event.Spec.Tiers))
+	tier := b.rng.IntN(len(b.event.Spec.Tiers))
 	return visitor.SeatSelection{Best: &visitor.Best{Count: count, Tier: &tier}}
 }
 
@@ -163,7 +163,7 @@ type frontRow struct {
 
 // findGoodSeats finds the front rows and the sections with general admission.
 func (crowd *Crowd) findGoodSeats() {
-	event := &crowd.cfg.Event
+	event := &crowd.event
 	for i := range event.Spec.Sections {
 		sec := &event.Spec.Sections[i]
 		index := holdfast.SectionIndex(i)

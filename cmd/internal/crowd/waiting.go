@@ -29,6 +29,7 @@ type waiter struct {
 	joined, admitted, left bool // what the frontends have confirmed
 	called                 bool // the queue's document has shown the buyer's turn
 	screen                 screen
+	joinedAt               time.Duration // as an offset from epoch
 	queueMovedAt           time.Duration // when the buyer last saw the queue move, as an offset from epoch
 	visitorsAhead          int64
 	// leaveAt is the time, as an offset from epoch, after which the buyer leaves the queue if the chance of a ticket is
@@ -52,8 +53,8 @@ func newScreen(page, sale string, paused, leaderless bool) screen {
 	}
 }
 
-// arrive opens the event's page and joins the queue. Latency is measured from due, the scheduled arrival time.
-func (b *buyer) arrive(ctx context.Context, due time.Time) {
+// enter opens the event's page and joins the queue. Latency is measured from due, the scheduled arrival time.
+func (b *buyer) enter(ctx context.Context, due time.Time) {
 	page, err := b.load(ctx, b.pagePath(""))
 	if err != nil {
 		b.end(b.outcomeOfError(err, joinRefused))
@@ -93,6 +94,7 @@ func (b *buyer) recordEntry(entry visitor.QueueEntry, due time.Time) {
 	copy(b.key[:], key)
 	b.queueNumber = holdfast.QueueNumber(entry.Number)
 	b.joined = true
+	b.joinedAt = time.Since(epoch)
 	b.updateRecord(func(r *Record) {
 		if _, taken := b.queueNumbers[entry.Number]; taken {
 			r.DuplicateNumbers++
@@ -148,6 +150,8 @@ func (b *buyer) wake(ctx context.Context) {
 	}
 	b.Live.InQueue.Add(-1)
 	if result == ongoing {
+		waitBegan := epoch.Add(max(b.joinedAt, time.Duration(b.openedAt.Load())))
+		b.updateRecord(func(r *Record) { r.Waits = append(r.Waits, sampleSince(waitBegan)) })
 		result = b.shop(ctx)
 		if (result == gaveUp || result == soldOut) && !b.chance(closePageShare) {
 			result = b.leaveQueue(ctx, result)
@@ -202,6 +206,7 @@ func (b *buyer) readDocument(ctx context.Context) (queue.Outlook, error) {
 	if b.noSharedStatus.Load() {
 		return queue.Outlook{TurnHasCome: true}, nil
 	}
+	b.Live.Polls.Add(1)
 	r, err := b.load(ctx, b.apiPath("/queue"))
 	if apiErr := (*visitor.APIError)(nil); errors.As(err, &apiErr) && apiErr.Status == http.StatusMethodNotAllowed {
 		b.noSharedStatus.Store(true)

@@ -12,12 +12,15 @@ import (
 
 // wishes reports whether the buyer has a wish. It draws no random number, so that the others decide as they do in a sale
 // without wishes.
-func (b *buyer) wishes() bool { return b.buyerNumber*b.cfg.WishPercent%100 < b.cfg.WishPercent }
+func (b *buyer) wishes() bool {
+	percent := b.brief.Plan.WishPercent
+	return b.buyerNumber*percent%100 < percent
+}
 
 // wish returns what the buyer would try first on the map, as a wish. Like a buyer without one, who takes other seats if
 // the first are gone, the buyer accepts other sections. The price of the preferred tier is a limit, though.
 func (b *buyer) wish() *visitor.Wish {
-	event := &b.cfg.Event
+	event := &b.event
 	count := b.ticketCount()
 	w := &visitor.Wish{Count: count, OrAnywhere: true}
 	if dates := b.preferredDates(); len(dates) > 0 {

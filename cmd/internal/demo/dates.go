@@ -3,9 +3,7 @@ package demo
 import (
 	"context"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -31,32 +29,4 @@ func (d *demonstration) create(ctx context.Context, spec eventspec.Spec) (view.E
 		}
 	}
 	return d.client.Event(ctx, applied.EventRef)
-}
-
-// drawAndOpen makes the draw, and opens the sale of every date.
-func (d *demonstration) drawAndOpen(ctx context.Context) error {
-	if err := conn.Of(d.client).Send(ctx, d.event.EventRef, &command.Draw{}); err != nil {
-		return err
-	}
-	for _, date := range d.dates() {
-		if err := conn.Of(d.client).Send(ctx, date.EventRef, &command.SetSale{State: holdfast.SaleOpen}); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// readSale reads the event, with the totals of all dates.
-func (d *demonstration) readSale(ctx context.Context, opts ...client.ReadOption) (view.Event, error) {
-	e, err := d.client.Event(ctx, d.event.EventRef, opts...)
-	for i := 0; err == nil && i < len(d.otherDates); i++ {
-		var date view.Event
-		date, err = d.client.Event(ctx, d.otherDates[i].EventRef, opts...)
-		e.Total.Free += date.Total.Free
-		e.Total.Held += date.Total.Held
-		e.Total.Paying += date.Total.Paying
-		e.Total.Sold += date.Total.Sold
-		e.Orders += date.Orders
-	}
-	return e, err
 }

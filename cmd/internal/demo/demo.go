@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/company"
@@ -161,7 +162,7 @@ type faultReport struct {
 // demoReport is what the demo prints. Its JSON field names must not change: figures are compared over time.
 type demoReport struct {
 	Event string `json:"event"`
-	auditReport
+	rehearsal.Audit
 	Buyers           int            `json:"buyers"`
 	BuyersAnswered   int            `json:"answered"`
 	BuyersUnanswered int            `json:"dropped"`
@@ -198,13 +199,16 @@ type demonstration struct {
 	// The other dates of a show. They share the waiting room of event, and have its hall.
 	otherSpecs   []eventspec.Spec
 	otherDates   []view.Event
+	director     *rehearsal.Director
 	crowd        *crowd.Crowd
 	doors        atomic.Pointer[crowd.Doors] // nil until they open
 	endsAtDoor   bool
 	blockedSeats int
 	screen       *screen
 	started      time.Time
-	saleOpenedAt time.Time // when the sale opened
+	saleOpenedAt time.Time      // when the sale opened
+	saleOpened   chan struct{}  // is closed then
+	faults       sync.WaitGroup // has the goroutine that injects faults
 	report       demoReport
 
 	dashboardLink string // dashboard sign-in link for the event's owner
@@ -247,7 +251,7 @@ func runDemo(ctx context.Context, out *console.Console, f demoFlags) (err error)
 		}
 	}
 	if err == nil && !d.report.OK {
-		err = &console.CheckFailed{Message: "the audit found errors: " + d.report.failedChecks()}
+		err = &console.CheckFailed{Message: "the audit found errors: " + d.report.Failures()}
 	}
 	return errors.Join(err, d.close())
 }
@@ -394,17 +398,6 @@ func (d *demonstration) blockSeats(ctx context.Context) error {
 		return conn.Of(d.client).Send(ctx, d.event.EventRef, &command.Block{Seats: seats})
 	}
 	return nil
-}
-
-// failedChecks lists the failed checks with their details.
-func (o *demoReport) failedChecks() string {
-	var names []string
-	for _, c := range o.Checks {
-		if !c.OK {
-			names = append(names, c.Name+" ("+c.Detail+")")
-		}
-	}
-	return strings.Join(names, "; ")
 }
 
 func (o demoReport) Table(w io.Writer) {

@@ -96,9 +96,9 @@ func (d *demonstration) admitGuests(ctx context.Context, orders []holdfast.Order
 }
 
 func (o *demoReport) checkDoor(r *doorReport) {
-	o.check("every guest entered once", r.Admitted == r.Guests && r.Inside == r.Guests && r.Conflicts == 0,
+	o.Check("every guest entered once", r.Admitted == r.Guests && r.Inside == r.Guests && r.Conflicts == 0,
 		"%d of %d guests were admitted at %d doors, %d are inside", r.Admitted, r.Guests, r.Doors, r.Inside)
-	o.check("no ticket entered twice", r.SecondTriesRefused == r.SecondTries,
+	o.Check("no ticket entered twice", r.SecondTriesRefused == r.SecondTries,
 		"%d of %d second tries were answered: already in", r.SecondTriesRefused, r.SecondTries)
-	o.check("a refunded ticket did not enter", r.RefundedRefused, "its code was shown at a door after the refund")
+	o.Check("a refunded ticket did not enter", r.RefundedRefused, "its code was shown at a door after the refund")
 }

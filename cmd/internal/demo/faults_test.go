@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
@@ -85,10 +85,24 @@ func newFaultySale(t *testing.T, buyers int, rush time.Duration) *faultySale {
 func (s *faultySale) during(bad func(ctx context.Context) error, timeout time.Duration) {
 	s.t.Helper()
 	ctx := s.t.Context()
-	s.crowd = crowd.New(s.crowdConfig())
-	if err := s.sendBuyers(ctx, s.openSale, bad); err != nil {
+	sale := s.directorConfig()
+	afterCrowd := sale.AfterCrowd
+	sale.AfterCrowd = func(ctx context.Context) error {
+		defer s.awaitEnd(ctx, timeout)
+		return afterCrowd(ctx)
+	}
+	if err := s.gather(ctx, sale, s.crowdConfig()); err != nil {
 		s.t.Fatal(err)
 	}
+	result, err := s.sell(ctx, bad)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	s.judge(&result)
+}
+
+func (s *faultySale) awaitEnd(ctx context.Context, timeout time.Duration) {
+	s.t.Helper()
 	gone := time.Now()
 	// All buyers have left, so every unsold seat must be free once the time to pay and its grace period have passed.
 	// Allow some slack, because the hold clock stops during elections, and more when other tests run too.
@@ -100,10 +114,9 @@ func (s *faultySale) during(bad func(ctx context.Context) error, timeout time.Du
 				wrongIf(e.Total.Held+e.Total.Paying > 0))
 		})
 	s.await("all payment work is finished", timeout, func() (string, error) {
-		pending, err := s.pendingPayments(ctx)
+		pending, err := s.director.PendingPayments(ctx)
 		return fmt.Sprintf("%d effects are pending", pending), errors.Join(err, wrongIf(pending > 0))
 	})
-	s.judge()
 }
 
 var errNotYet = errors.New("not yet")
@@ -133,9 +146,9 @@ func (s *faultySale) await(what string, within time.Duration, look func() (strin
 
 // judge runs the audit and fails the test if a check fails. It ignores the check that every buyer got an answer,
 // because a fault can outlast a buyer's timeout.
-func (s *faultySale) judge() {
+func (s *faultySale) judge(result *rehearsal.Result) {
 	s.t.Helper()
-	if err := s.audit(s.t.Context()); err != nil {
+	if err := s.completeAudit(s.t.Context(), result); err != nil {
 		s.t.Fatal(err)
 	}
 	for _, c := range s.report.Checks {
@@ -228,8 +241,10 @@ func (s *faultySale) killing(ctx context.Context, between time.Duration, victims
 
 func TestSaleEndsWhenAFrontendFails(t *testing.T) {
 	s := newFaultySale(t, 100, time.Minute)
-	s.crowd = crowd.New(s.crowdConfig())
-	err := s.sendBuyers(t.Context(), s.openSale, func(context.Context) error {
+	if err := s.gather(t.Context(), s.directorConfig(), s.crowdConfig()); err != nil {
+		t.Fatal(err)
+	}
+	_, err := s.sell(t.Context(), func(context.Context) error {
 		process, err := os.FindProcess(s.shop.Frontends[1].PID())
 		if err != nil {
 			return err

@@ -36,6 +36,8 @@ type measurements struct {
 	livezLatencies                crowd.Latencies // latencies of GET /livez until 95% of the seats were sold
 	entries                       int             // entries in the shard's log
 	commands                      map[string]int  // command counts by kind
+
+	callsAtOpening, callsAtMostlySold map[string]float64 // see countCalls
 }
 
 // meters holds the cumulative counters read at one point in time.
@@ -56,30 +58,6 @@ func (d *demonstration) readMeters() meters {
 		frontends: localcluster.TotalCPUTime(d.shop.Frontends), generator: localcluster.CPUTime(os.Getpid()),
 		joined: d.crowd.Record().QueueNumbers, requests: d.crowd.Live.Answers.Load(), cdn: d.crowd.Live.FromCDN.Load(),
 		seatRequests: d.crowd.Live.SeatRequests.Load(), refusedHolds: d.crowd.Live.RefusedHolds.Load()}
-}
-
-// measureWhenMostlySold reads the counters when 95% of the seats are sold. It does not wait for the last seats, which
-// sell only after abandoned holds expire. That unpredictable wait would inflate the measured cost per order.
-func (d *demonstration) measureWhenMostlySold(ctx context.Context, m *measurements) {
-	ctx, stop := context.WithCancel(ctx)
-	var probing sync.WaitGroup
-	defer probing.Wait()
-	defer stop()
-	probing.Go(func() {
-		m.livezLatencies = crowd.Probe(ctx, func() error {
-			_, err := localcluster.Download(ctx, d.shop.Addresses[0]+"/livez")
-			return err
-		})
-	})
-	for timing.Sleep(ctx, 250*time.Millisecond) {
-		q, err := d.client.Queue(ctx, d.event.EventRef, client.AllowStale())
-		if err == nil && q.Units.Sold*100 >= d.seats*95 {
-			m.mostlySoldAfter = time.Since(d.saleOpenedAt)
-			m.atMostlySold = d.readMeters()
-			m.mostlySoldOrders = int(q.Counts[holdfast.EntryFinished])
-			return
-		}
-	}
 }
 
 type memory struct {

@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -18,10 +19,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
 	"github.com/holdfast-db/holdfast/cmd/internal/resources"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/process/timing"
-	"github.com/holdfast-db/holdfast/internal/protocol/command"
-	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
+	"github.com/holdfast-db/holdfast/internal/store/atomicfile"
 	"github.com/holdfast-db/holdfast/internal/testkit/company"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
@@ -38,6 +37,7 @@ type minuteFlags struct {
 	baselineBinary string
 	ratioMax       float64
 	profileDir     string
+	reportFile     string
 	crawlTime      time.Duration
 	rateMin        float64
 	dateCount      int
@@ -118,6 +118,7 @@ the crawler missed a page, or --max-ratio or --min-rate was missed. CPU times ne
 		"fail if an order or a waiting visitor costs more than this many times the CPU of --against")
 	flags.StringVar(&f.profileDir, "profiles", "",
 		"folder for a CPU profile of each process, before the draw and during the sale")
+	flags.StringVar(&f.reportFile, "report", "", "file for the report that \"holdfast rehearse\" writes")
 	flags.IntVar(&f.companyEvents, "company", 0, "number of events that the site has already, as in bench year")
 	flags.DurationVar(&f.crawlTime, "crawl-time", 90*time.Second, "with --company: in this time the crawler opens every event")
 	flags.Float64Var(&f.rateMin, "min-rate", 0,
@@ -129,11 +130,22 @@ the crawler missed a page, or --max-ratio or --min-rate was missed. CPU times ne
 func benchMinute(ctx context.Context, out *console.Console, f minuteFlags) error {
 	resources.Read().LimitHeap(slog.Default())
 	resources.ReduceGCFrequency()
-	f.prequeue = f.duration * earlyPercent / 100
-	f.arrivalWindow = f.duration - f.prequeue
+	var plan rehearsal.Plan
+	plan.SetArrivalTime(f.duration)
+	f.prequeue = plan.Prequeue
+	f.arrivalWindow = plan.Window
 	report, err := runMinute(ctx, out, f)
 	if err != nil {
 		return err
+	}
+	if f.reportFile != "" {
+		var page bytes.Buffer
+		if err := rehearsal.WriteHTML(&page, &report.Rehearsal); err != nil {
+			return err
+		}
+		if err := atomicfile.Write(f.reportFile, 0o644, &page); err != nil {
+			return err
+		}
 	}
 	if f.baselineBinary != "" {
 		if f.program, err = filepath.Abs(f.baselineBinary); err != nil {
@@ -157,12 +169,11 @@ func benchMinute(ctx context.Context, out *console.Console, f minuteFlags) error
 		}
 		report.compareWithEmpty(empty, f.rateMin)
 	}
-	return out.PrintCheck(report, report.OK, "checks failed: %s", report.failedChecks())
+	return out.PrintCheck(report, report.OK, "checks failed: %s", report.Failures())
 }
 
 // minuteSpec returns the benchmark's event: a hall with sections of 500 seats, plus standing room. It avoids recent
-// features, so that older builds of holdfast can be benchmarked too. Its timeouts are short, so that abandoned seats go
-// back on sale during the run.
+// features, so that older builds of holdfast can be benchmarked too.
 func minuteSpec(seats int) (eventspec.Spec, error) {
 	text := `name: minute
 title: The busiest minute
@@ -170,8 +181,8 @@ venue: {name: Arena, address: Hamburg, time_zone: Europe/Berlin}
 starts: 2099-01-01 20:00
 organization: ` + demoOrganization + `
 currency: eur
-rules: {hold_ttl: 6s, pay_window: 10s, seats_per_hold: 6, seats_per_buyer: 8}
-queue: {ceiling: 4000, session: 2m, idle: 5s, call: 24s}
+rules: {seats_per_hold: 6, seats_per_buyer: 8}
+queue: {ceiling: 4000}
 checkout: {mode: test, account: ` + localcluster.ShopAccount + `}
 tiers: [{name: front, price: "129.00"}, {name: back, price: "69.00"}]
 sections:
@@ -198,9 +209,7 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 	if d.spec, err = minuteSpec(f.seats / dates); err != nil {
 		return nil, err
 	}
-	// Before the draw, each visitor polls four times per CallMs, the time they get to respond when their turn comes. A
-	// longer run has more visitors, so raise CallMs to limit the polling load.
-	d.spec.Queue.CallMs = max(d.spec.Queue.CallMs, uint32(min(f.prequeue, 4*time.Minute).Milliseconds()))
+	rehearsal.ShortenTimes(&d.spec, f.prequeue)
 	for n := 2; n <= dates; n++ {
 		date := d.spec
 		date.Name = fmt.Sprint(d.spec.Name, "-", n)
@@ -218,26 +227,29 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 	if err := d.open(ctx); err != nil {
 		return nil, err
 	}
-	cfg := d.crowdConfig()
-	cfg.CDN = !f.noCDN
-	cfg.PayMin = time.Second
-	cfg.PayMax = 3 * time.Second
-	cfg.AbandonPercent = 10
-	cfg.EagerPolling = false
-	cfg.WishPercent = f.wishPercent
-	d.crowd = crowd.New(cfg)
-	r = &MinuteReport{CDN: cfg.CDN, WishPercent: f.wishPercent, ProviderLimit: f.providerLimit, Cores: runtime.NumCPU()}
+	var m measurements
+	sale := d.directorConfig()
+	sale.Plan.SellAll = !f.short
+	sale.Plan.WishPercent = f.wishPercent
+	meter := &saleMeter{demonstration: d, measurements: &m, profileDir: f.profileDir}
+	meter.attachTo(&sale)
+	buyers := d.crowdConfig().Realistic()
+	buyers.CDN = !f.noCDN
+	if err := d.gather(ctx, sale, buyers); err != nil {
+		return nil, err
+	}
+	r = &MinuteReport{CDN: buyers.CDN, WishPercent: f.wishPercent, ProviderLimit: f.providerLimit, Cores: runtime.NumCPU()}
 	if r.BasicCosts, err = d.measureBasicCosts(ctx); err != nil {
 		return nil, err
 	}
-	var m measurements
 	crawling, stopCrawling := context.WithCancel(ctx)
 	defer stopCrawling()
 	finishCrawl := func() *crawlReport { return nil }
 	if d.company != nil {
 		finishCrawl = d.crawl(crawling, f.crawlTime)
 	}
-	if err = d.measureSale(ctx, &m, &f); err != nil {
+	result, err := meter.sell(ctx)
+	if err != nil {
 		stopCrawling()
 	}
 	r.Crawler = finishCrawl()
@@ -245,7 +257,7 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 		return nil, err
 	}
 	d.screen.close()
-	if err := d.audit(ctx); err != nil {
+	if err := d.completeAudit(ctx, &result); err != nil {
 		return nil, err
 	}
 	if m.entries, m.commands, err = d.readLog(); err != nil {
@@ -253,6 +265,7 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 	}
 	record := d.crowd.Record()
 	r.demoReport = d.report
+	r.Rehearsal = result.Report
 	r.HoldsExpiredPaying = record.PaidTooLate()
 	r.JoinP50Ms, r.JoinP99Ms = d.outsideFaults(record.Joins).Percentiles()
 	r.CheckoutP50Ms, r.CheckoutP99Ms = d.outsideFaults(record.Checkouts).Percentiles()
@@ -262,48 +275,70 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 	return r, nil
 }
 
-// measureSale runs the sale and records resource usage in m: at the start, at the draw, and when all payments are
+// saleMeter records resource usage during a sale: at the start, at the draw, when 95 % are sold, and when all payments are
 // settled.
-func (d *demonstration) measureSale(ctx context.Context, m *measurements, f *minuteFlags) (err error) {
-	if m.memoryAtStart, err = d.readMemory(ctx); err != nil {
+type saleMeter struct {
+	*demonstration
+	*measurements
+	profileDir string
+
+	awaitProfiles func() error
+	probing       sync.WaitGroup
+	stopProbing   context.CancelFunc
+}
+
+// attachTo adds the measurements to the steps of a sale.
+func (m *saleMeter) attachTo(sale *rehearsal.Config) {
+	sale.BeforeOpening = m.beforeOpening
+	sale.WhenMostlySold = m.whenMostlySold
+	beforeAudit := sale.BeforeAudit
+	sale.BeforeAudit = func(ctx context.Context) error {
+		m.end = m.readMeters()
+		return beforeAudit(ctx)
+	}
+}
+
+func (m *saleMeter) sell(ctx context.Context) (result rehearsal.Result, err error) {
+	if m.memoryAtStart, err = m.readMemory(ctx); err != nil {
+		return result, err
+	}
+	m.screen.watch(ctx, m.demonstration)
+	m.awaitProfiles = m.profile(ctx, m.profileDir, "waiting", m.prequeue)
+	m.start = m.readMeters()
+	defer m.probing.Wait()
+	result, err = m.demonstration.sell(ctx, m.killLeader) // which also ends the probing
+	return result, errors.Join(err, m.awaitProfiles())
+}
+
+func (m *saleMeter) beforeOpening(ctx context.Context) (err error) {
+	m.atDraw = m.readMeters()
+	if err := m.awaitProfiles(); err != nil {
 		return err
 	}
-	d.screen.watch(ctx, d)
-	profiled := d.profile(ctx, f.profileDir, "waiting", d.prequeue)
-	watching, stop := context.WithCancel(ctx)
-	var watcher sync.WaitGroup
-	defer watcher.Wait()
-	defer stop()
-	m.start = d.readMeters()
-	err = d.sendBuyers(ctx, func(ctx context.Context) (err error) {
-		m.atDraw = d.readMeters()
-		if err := profiled(); err != nil {
-			return err
-		}
-		if m.memoryAtDraw, err = d.readMemory(ctx); err != nil {
-			return err
-		}
-		m.atOpening = d.readMeters()
-		profiled = d.profile(ctx, f.profileDir, "sale", max(d.arrivalWindow, 20*time.Second))
-		if err := d.openSale(ctx); err != nil {
-			return err
-		}
-		watcher.Go(func() {
-			d.measureWhenMostlySold(watching, m)
-			if f.short && m.mostlySoldOrders > 0 {
-				// With --short, the run ends once 95% of the seats are sold, so close the queue. If that fails, the
-				// sale simply runs to its end.
-				_ = conn.Of(d.client).Send(watching, d.event.EventRef, &command.SetQueue{Change: holdfast.QueueClose})
-				// Wait for frontends and the CDN to see the closed queue.
-				timing.Sleep(watching, 2*time.Second)
-				d.crowd.Reload()
-			}
-		})
-		return nil
-	}, d.killLeader)
-	if err == nil {
-		err = d.awaitSettlement(ctx)
+	if m.memoryAtDraw, err = m.readMemory(ctx); err != nil {
+		return err
 	}
-	m.end = d.readMeters()
-	return errors.Join(err, profiled())
+	m.callsAtOpening = m.countCalls(ctx)
+	m.atOpening = m.readMeters()
+	m.awaitProfiles = m.profile(ctx, m.profileDir, "sale", max(m.arrivalWindow, 20*time.Second))
+	ctx, m.stopProbing = context.WithCancel(ctx)
+	m.probing.Go(func() {
+		m.livezLatencies = crowd.Probe(ctx, func() error {
+			_, err := localcluster.Download(ctx, m.shop.Addresses[0]+"/livez")
+			return err
+		})
+	})
+	return nil
+}
+
+// whenMostlySold does not wait for the last seats, which sell only after abandoned holds expire. That unpredictable wait
+// would inflate the measured cost per order.
+func (m *saleMeter) whenMostlySold(ctx context.Context) error {
+	m.atMostlySold = m.readMeters()
+	m.mostlySoldAfter, m.mostlySoldOrders = m.director.MostlySold()
+	m.stopProbing()
+	if m.noKill {
+		m.callsAtMostlySold = m.countCalls(ctx)
+	}
+	return nil
 }

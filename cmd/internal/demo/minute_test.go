@@ -54,7 +54,7 @@ func TestUnsoldSeatsAndExpiredHoldsFailTheMinute(t *testing.T) {
 		r.Sold = c.sold
 		r.checkSale(c.short)
 		if r.OK != c.ok {
-			t.Errorf("%+v: failed checks: %q", c, r.failedChecks())
+			t.Errorf("%+v: failed checks: %q", c, r.Failures())
 		}
 	}
 }

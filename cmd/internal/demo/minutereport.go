@@ -6,6 +6,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
@@ -46,9 +47,12 @@ type MinuteReport struct {
 	CDNRequests          int64              `json:"cdn_requests"`
 	EntriesPerOrder      float64            `json:"log_entries_per_order"`
 	CommandsPerOrder     map[string]float64 `json:"commands_per_order"`
+	CallsPerOrder        map[string]float64 `json:"calls_per_order,omitempty"`   // only with --no-kill
 	ProviderPerOrder     float64            `json:"provider_requests_per_order"` // includes browsers' requests
 	ProviderLimited      uint64             `json:"provider_requests_limited"`
 	HoldsExpiredPaying   int                `json:"holds_expired_while_paying"`
+
+	Rehearsal organizer.RehearsalReport `json:"rehearsal"` // what "holdfast rehearse" would report
 
 	Crawler *crawlReport `json:"crawler,omitempty"` // only with --company
 
@@ -99,6 +103,7 @@ func (r *MinuteReport) setCosts(m *measurements) {
 	r.ProviderLimited = m.end.provider.Limited
 	r.ProviderPerOrder = per(m.end.provider.Requests-m.atOpening.provider.Requests, r.Orders)
 	r.EntriesPerOrder = per(m.entries, r.Orders)
+	r.CallsPerOrder = callsPerOrder(m.callsAtOpening, m.callsAtMostlySold, orders)
 	r.CommandsPerOrder = map[string]float64{}
 	for kind, n := range m.commands {
 		r.CommandsPerOrder[kind] = per(n, r.Orders)
@@ -112,18 +117,18 @@ func (r *MinuteReport) setCosts(m *measurements) {
 // early, so the event need not be sold out.
 func (r *MinuteReport) checkSale(short bool) {
 	if !short && r.Buyers >= 2*r.Capacity {
-		r.check("the event sold out", r.Sold == r.Capacity, "%d of %d seats were sold", r.Sold, r.Capacity)
+		r.Check("the event sold out", r.Sold == r.Capacity, "%d of %d seats were sold", r.Sold, r.Capacity)
 	}
 	if c := r.Crawler; c != nil {
-		r.check("the crawler opened every event", c.Failed == 0 && c.Pages >= int64(c.Events),
+		r.Check("the crawler opened every event", c.Failed == 0 && c.Pages >= int64(c.Events),
 			"%d pages of %d events, %.0f a second; %d failed %s", c.Pages, c.Events, c.PagesPerS, c.Failed, c.FirstError)
 	}
 	if r.ProviderLimit < localcluster.ProviderLimitDefault {
-		r.check("no hold expired under the provider's rate limit", r.HoldsExpiredPaying == 0,
+		r.Check("no hold expired under the provider's rate limit", r.HoldsExpiredPaying == 0,
 			"%d holds expired while their buyers paid; the provider refused %d requests",
 			r.HoldsExpiredPaying, r.ProviderLimited)
 	}
-	r.OK = r.failedChecks() == ""
+	r.OK = r.Failures() == ""
 }
 
 type figure struct {
@@ -147,11 +152,7 @@ func (r *MinuteReport) figures() []figure {
 		{"refused_holds_per_order", r.RefusedHoldsPerOrder, false},
 		{"log_entries_per_order", r.EntriesPerOrder, false},
 		{"provider_requests_per_order", r.ProviderPerOrder, false},
-		{
-			"hold_p50_ms",
-			r.HoldP50Ms,
-			false,
-		},
+		{"hold_p50_ms", r.HoldP50Ms, false},
 		{"hold_p99_ms", r.HoldP99Ms, false},
 		{"checkout_p99_ms", r.CheckoutP99Ms, false},
 		{"write_gap_ms", float64(r.WriteGapMs), false},
@@ -168,18 +169,18 @@ func (r *MinuteReport) compare(other *MinuteReport, ratioMax float64) {
 		ratio := per(f.value, other.figures()[i].value)
 		r.Ratios[f.name] = ratio
 		if f.hasRatioLimit && ratioMax > 0 {
-			r.check(f.name+" has not grown", ratio > 0 && ratio <= ratioMax,
+			r.Check(f.name+" has not grown", ratio > 0 && ratio <= ratioMax,
 				"%.2f times the other build's; the limit is %.2f", ratio, ratioMax)
 		}
 	}
-	r.OK = r.failedChecks() == ""
+	r.OK = r.Failures() == ""
 }
 
 // compareWithEmpty is compare for the run on an empty site. If rateMin is positive, it checks the rate of orders.
 func (r *MinuteReport) compareWithEmpty(empty *MinuteReport, rateMin float64) {
 	if rateMin > 0 {
 		ratio := per(r.OrdersPerS, empty.OrdersPerS)
-		r.check("the company sells as fast as an empty site", ratio >= rateMin,
+		r.Check("the company sells as fast as an empty site", ratio >= rateMin,
 			"%.2f times its orders per second; the limit is %.2f", ratio, rateMin)
 	}
 	r.compare(empty, 0)

@@ -1,18 +1,18 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/clusterstatus"
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
+	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
-	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
@@ -21,35 +21,52 @@ import (
 // runSale starts the simulated buyers, opens the sale and kills the leader. It then waits for all holds and payments to
 // finish, and audits the result.
 func (d *demonstration) runSale(ctx context.Context) error {
-	d.crowd = crowd.New(d.crowdConfig())
+	if err := d.gather(ctx, d.directorConfig(), d.crowdConfig()); err != nil {
+		return err
+	}
 	d.screen.watch(ctx, d)
-	d.screen.log("%d buyers arrive; %d %% of them join the queue before the draw", d.buyers, earlyPercent)
-	if err := d.sendBuyers(ctx, d.openSale, d.killLeader); err != nil {
+	d.screen.log("%d buyers arrive; %d %% of them join the queue before the draw", d.buyers, rehearsal.EarlyPercent)
+	result, err := d.sell(ctx, d.killLeader)
+	if err != nil {
 		return err
 	}
-	d.screen.log("all buyers have left; waiting until abandoned holds expire and all payments are settled")
-	if err := d.awaitSettlement(ctx); err != nil {
-		return err
+	return d.completeAudit(ctx, &result)
+}
+
+func (d *demonstration) directorConfig() rehearsal.Config {
+	return rehearsal.Config{
+		Client:  d.client,
+		Dates:   d.dates(),
+		Blocked: d.blockedSeats,
+		Plan: rehearsal.Plan{Visitors: d.buyers, Machines: 1, Prequeue: d.prequeue, Window: d.arrivalWindow,
+			SellAll: true, ProviderLimit: d.providerLimit, Seed: d.seed},
+		Reconcile: func(ctx context.Context, event holdfast.EventRef) (settlement.Report, error) {
+			return d.shop.Reconcile(ctx, d.client, event)
+		},
+		AfterOpening: func(context.Context) error {
+			d.saleOpenedAt = time.Now()
+			close(d.saleOpened)
+			d.screen.log("the draw has set the order of the queue; the sale is open")
+			return nil
+		},
+		AfterCrowd: func(context.Context) error {
+			d.faults.Wait()
+			d.report.SaleMs = time.Since(d.saleOpenedAt).Milliseconds()
+			d.screen.log("all buyers have left; waiting until abandoned holds expire and all payments are settled")
+			return nil
+		},
+		BeforeAudit: func(ctx context.Context) error {
+			d.screen.log("audit: comparing the cluster's records with what buyers were told and what the payment provider charged")
+			return d.cluster.Ready(ctx, d.client)
+		},
 	}
-	d.screen.log(
-		"audit: comparing the cluster's records with what buyers were told and what the payment provider charged")
-	return d.audit(ctx)
 }
 
 // crowdConfig returns the settings for the demo's simulated buyers, who pay almost immediately.
 func (d *demonstration) crowdConfig() crowd.Config {
-	var dates []string
-	for _, date := range d.dates() {
-		if len(d.otherDates) > 0 {
-			dates = append(dates, date.Name)
-		}
-	}
 	return crowd.Config{
-		Dates:          dates,
 		Frontends:      d.shop.Addresses,
 		Provider:       d.shop.SandboxURL,
-		Event:          d.event,
-		Seed:           d.seed,
 		CDN:            true,
 		EagerPolling:   true,
 		PayMax:         300 * time.Millisecond,
@@ -57,50 +74,45 @@ func (d *demonstration) crowdConfig() crowd.Config {
 	}
 }
 
-// earlyPercent is the percentage of buyers who join the queue before the draw.
-const earlyPercent = 40
+// gather makes the director and its crowd.
+func (d *demonstration) gather(ctx context.Context, sale rehearsal.Config, buyers crowd.Config) (err error) {
+	d.saleOpened = make(chan struct{})
+	d.director = rehearsal.NewDirector(sale)
+	d.crowd, err = crowd.Join(ctx, d.director, buyers)
+	return err
+}
 
-func (f demoFlags) earlyBuyers() int { return f.buyers * earlyPercent / 100 }
-
-// sendBuyers lets the early buyers join the queue, and runs the `open` callback. It then runs the `faults` callback
-// while the remaining buyers arrive, and returns when all buyers have left.
-func (d *demonstration) sendBuyers(ctx context.Context, open, faults func(context.Context) error) error {
+// sell runs the director and its crowd, and from the opening on the callback `faults`.
+func (d *demonstration) sell(ctx context.Context, faults func(context.Context) error) (rehearsal.Result, error) {
 	ctx, stop := context.WithCancelCause(ctx)
-	try := func(step func(context.Context) error) {
-		if err := step(ctx); err != nil {
-			stop(err)
-		}
-	}
-	var watching sync.WaitGroup
+	var background sync.WaitGroup
 	defer func() {
 		stop(nil)
-		watching.Wait()
+		background.Wait()
+		d.faults.Wait()
 	}()
-	watching.Go(func() {
+	background.Go(func() {
 		if err := d.shop.WatchFrontends(ctx, localcluster.StartTimeout); err != nil {
 			d.keepDir = true
 			stop(fmt.Errorf("%w\nthe logs are in %s", err, d.dir))
 		}
 	})
-	d.crowd.Arrive(ctx, d.earlyBuyers(), d.prequeue)
-	try(open)
-	var faultsDone sync.WaitGroup
-	faultsDone.Go(func() { try(faults) })
-	d.crowd.Arrive(ctx, d.buyers-d.earlyBuyers(), d.arrivalWindow)
-	d.crowd.Wait(ctx)
-	faultsDone.Wait()
-	d.report.SaleMs = time.Since(d.saleOpenedAt).Milliseconds()
-	return context.Cause(ctx)
-}
-
-// openSale makes the draw, which puts the queue in random order, and then opens the sale.
-func (d *demonstration) openSale(ctx context.Context) error {
-	if err := d.drawAndOpen(ctx); err != nil {
-		return err
-	}
-	d.saleOpenedAt = time.Now()
-	d.screen.log("the draw has set the order of the queue; the sale is open")
-	return nil
+	d.faults.Go(func() {
+		select {
+		case <-d.saleOpened:
+			if err := faults(ctx); err != nil {
+				stop(err)
+			}
+		case <-ctx.Done():
+		}
+	})
+	background.Go(func() {
+		if err := d.crowd.Play(ctx, d.director, nil); err != nil {
+			stop(err)
+		}
+	})
+	result, err := d.director.Run(ctx)
+	return result, cmp.Or(context.Cause(ctx), err)
 }
 
 // killLeader kills the leader of the event's shard in the middle of the sale and restarts it after restartDelay.
@@ -141,64 +153,21 @@ func (d *demonstration) killLeader(ctx context.Context) error {
 	return leader.Start()
 }
 
-// awaitSettlement waits until no seat is held and no payment work is pending. Abandoned holds expire by themselves.
-func (d *demonstration) awaitSettlement(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(
-		d.spec.HoldRules.PayWindowMs)*time.Millisecond+holdfast.PaymentGracePeriod+localcluster.StartTimeout)
-	defer cancel()
-	for {
-		e, err := d.readSale(ctx)
-		if err != nil {
-			return err
-		}
-		pending, err := d.pendingPayments(ctx)
-		if err != nil {
-			return err
-		}
-		if e.Total.Held+e.Total.Paying == 0 && pending == 0 {
-			return nil
-		}
-		if !timing.Sleep(ctx, 100*time.Millisecond) {
-			return fmt.Errorf("%d seats are still held, %d in payment, and %d payment effects pending: %w",
-				e.Total.Held, e.Total.Paying, pending, ctx.Err())
-		}
-	}
-}
-
-// pendingPayments counts the pending effects, except for emails and webhooks, which do not affect the audit.
-func (d *demonstration) pendingPayments(ctx context.Context) (pending int, err error) {
-	for effect, err := range conn.Of(d.client).Effects(ctx, d.event.Shard) {
-		if err != nil {
-			return 0, err
-		}
-		// A company's past has refunds that wait for staff.
-		isOfSale := slices.ContainsFunc(d.dates(), func(date view.Event) bool { return date.ID == effect.Event.ID })
-		if isOfSale && effect.Kind != holdfast.EffectReceipt && effect.Kind != holdfast.EffectNotify {
-			pending++
-		}
-	}
-	return pending, nil
-}
-
-func (d *demonstration) audit(ctx context.Context) error {
-	if err := d.cluster.Ready(ctx, d.client); err != nil {
-		return err
-	}
+// completeAudit adds to the director's audit what only a cluster of our own allows: the doors, and the replicas' states.
+func (d *demonstration) completeAudit(ctx context.Context, result *rehearsal.Result) error {
 	status := clusterstatus.New(clusterstatus.Survey(ctx, d.client, d.cluster.Endpoints()))
 	record := d.crowd.Record()
-	found, err := d.collectEvidence(ctx, &record)
-	if err == nil && d.endsAtDoor { // before the replicas are compared, so that their hashes cover the scans
-		err = d.admitGuests(ctx, found.orders)
-	}
-	if err != nil {
-		return err
+	if d.endsAtDoor { // before the replicas are compared, so that their hashes cover the scans
+		if err := d.admitGuests(ctx, result.Orders); err != nil {
+			return err
+		}
 	}
 	hashes, err := clusterstatus.CompareStates(ctx, d.client, status, localcluster.StartTimeout)
 	if err != nil {
 		return err
 	}
 	o := &d.report
-	o.auditReport = auditSale(found)
+	o.Audit = result.Audit
 	o.Event = d.event.ID.String()
 	o.Nodes = d.nodes
 	o.Seed = d.seed
@@ -224,20 +193,18 @@ func (d *demonstration) audit(ctx context.Context) error {
 	return nil
 }
 
-// checkRun adds the checks of what buyers and replicas experienced, and gives the verdict.
+// checkRun adds the checks of the replicas, the failover and the doors, and gives the verdict.
 func (o *demoReport) checkRun() {
-	o.check("every buyer got an answer", o.BuyersUnanswered == 0 && o.BuyersAnswered == o.Buyers,
-		"%d of %d buyers were answered", o.BuyersAnswered, o.Buyers)
-	o.check("all replicas have the same state", o.StateHashEqual, "state hashes of %d nodes compared", o.Nodes)
+	o.Check("all replicas have the same state", o.StateHashEqual, "state hashes of %d nodes compared", o.Nodes)
 	for _, f := range o.Faults {
-		o.check(WriteGapCheckName, f.WriteGapMs > 0 && f.WriteGapMs <= writeGapMax.Milliseconds(),
+		o.Check(WriteGapCheckName, f.WriteGapMs > 0 && f.WriteGapMs <= writeGapMax.Milliseconds(),
 			"%d ms without an acknowledged claim after %s was killed; the limit is %d ms",
 			f.WriteGapMs, f.Member, writeGapMax.Milliseconds())
 	}
 	if o.Door != nil {
 		o.checkDoor(o.Door)
 	}
-	o.OK = o.failedChecks() == ""
+	o.OK = o.Failures() == ""
 }
 
 // outsideFaults filters the latencies in l. It drops the requests that may have been delayed because the demo killed

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
 
@@ -128,7 +129,7 @@ func (s *screen) watch(ctx context.Context, d *demonstration) {
 			acked := d.crowd.Live.Answers.Load()
 			rate := float64(acked-before) / every.Seconds()
 			before = acked
-			e, err := d.readSale(ctx, client.AllowStale())
+			e, err := rehearsal.ReadTotals(ctx, d.client, d.dates(), client.AllowStale())
 			if err != nil || e.Revision < latest {
 				// Skip this update if the read failed, or if a lagging node returned older data than is already shown.
 				continue

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
@@ -59,7 +60,7 @@ func (d *demonstration) serveVisitors(ctx context.Context) error {
 	if !timing.Sleep(ctx, d.prequeue) {
 		return nil
 	}
-	if err := d.drawAndOpen(ctx); err != nil {
+	if err := rehearsal.DrawAndOpen(ctx, d.client, d.dates()); err != nil {
 		return err
 	}
 	d.screen.close()

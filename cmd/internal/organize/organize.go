@@ -34,6 +34,7 @@ ORDER is an order's id, or its short code such as K7M3QXA.`,
 	"payments":     "Connect and try accounts, show and repeat payment work, compare it with the provider",
 	"profile":      "Show and change an organization's name, logo, colour, texts and links",
 	"queue":        "Manage the queue of an event",
+	"rehearsal":    "List and stop the rehearsals that \"holdfast rehearse\" has started, and get their reports",
 	"report":       "Print the reports of an event, or the ledger of all, as CSV, XLSX or JSON",
 	"translation":  "Translate an organization's own texts",
 	"user":         "Manage the people who work for an organization",
@@ -78,6 +79,7 @@ var byHand = map[string]func(*cli.App) *command{
 	"payments selftest": paymentsSelftest,
 	"profile set":       profileSet,
 	"queue verify-draw": queueVerifyDraw,
+	"rehearse":          rehearse,
 	"report guests":     eventReport("guests"),
 	"report ledger":     reportLedger,
 	"report orders":     eventReport("orders"),
@@ -105,9 +107,13 @@ func AddCommands(root *cobra.Command, a *cli.App) {
 		commands[row.Command] = generate(a, row)
 	}
 	for name, c := range commands {
-		group, verb, _ := strings.Cut(name, " ")
-		c.Use = strings.TrimSpace(verb + " " + c.Use)
-		Group(root, group).AddCommand(c.Command)
+		parent := root
+		if group, verb, inGroup := strings.Cut(name, " "); inGroup {
+			parent = Group(root, group)
+			name = verb
+		}
+		c.Use = strings.TrimSpace(name + " " + c.Use)
+		parent.AddCommand(c.Command)
 	}
 	root.AddCommand(loginCommand(a), logoutCommand(a), venueCommand(a.Console))
 }

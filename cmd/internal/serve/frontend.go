@@ -51,7 +51,7 @@ type frontendFlags struct {
 	monitoring     monitoring
 
 	// "serve" sets these.
-	plainHTTP bool                         // allows HTTP beyond loopback, for a rehearsal
+	plainHTTP bool                         // allows HTTP beyond loopback, for a trial
 	opened    func(*frontend.Server) error // called when the frontend serves
 }
 

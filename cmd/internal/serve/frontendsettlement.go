@@ -93,7 +93,7 @@ func (f *frontendFlags) providerIsInTestMode() bool {
 	return name == payments.ProviderSandbox || name == payments.ProviderStripe && checkout.IsTestKey(key)
 }
 
-// claimPaymentMode refuses live keys for the data of a rehearsal, whose tickets cost nothing and would get in, and test
+// claimPaymentMode refuses live keys for the data of a site in test mode, whose tickets cost nothing and would get in, and test
 // keys for a real shop. The directory has the mode, so it also holds after a restore and on a machine that has joined.
 func claimPaymentMode(cmd *cobra.Command, c *client.Client, mode holdfast.PaymentMode) error {
 	if mode == 0 {
@@ -116,7 +116,7 @@ func claimPaymentMode(cmd *cobra.Command, c *client.Client, mode holdfast.Paymen
 			`tickets would get in: begin with a new data folder, as docs/start.md says under "Going live"`)
 	}
 	return console.Usage(cmd, "this shop's data is live, but its payments are now in test mode, so no buyer could pay "+
-		"and no refund be made: set payments to stripe with the live keys, or rehearse with another data folder")
+		"and no refund be made: set payments to stripe with the live keys, or try it out with another data folder")
 }
 
 // paymentAccount asks the provider for the shop's account. It returns "" if it has none.
@@ -305,7 +305,7 @@ func (f *frontendFlags) browserSettings() checkout.ProviderInfo {
 			public.SandboxURL = "" // browsers find it on this site, by whichever name they reach that
 		}
 		for _, m := range sandbox.Methods() {
-			if f.Sandbox != nil && m.Type == "card" && !slices.Contains(rehearsalCards, m.ID) {
+			if f.Sandbox != nil && m.Type == "card" && !slices.Contains(offeredCards, m.ID) {
 				continue
 			}
 			if m.Type == "card" || slices.Contains(f.provider.Methods, m.Type) {

@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
-// rehearsalCards are the test cards that the checkout of serve offers. The sandbox's others imitate rare faults.
-var rehearsalCards = []string{"pm_card_visa", "pm_card_visa_chargeDeclined", "pm_card_authenticationRequired"}
+// offeredCards are the test cards that the checkout of serve offers. The sandbox's others imitate rare faults.
+var offeredCards = []string{"pm_card_visa", "pm_card_visa_chargeDeclined", "pm_card_authenticationRequired"}
 
 // startSandbox runs the payment sandbox until ctx ends, and points the frontend's flags at it. The workers reach it on
 // loopback, and browsers under the shop's own address. A machine that has joined passes both on to the first machine.

@@ -112,7 +112,7 @@ func (a *app) serve(cmd *cobra.Command, f *serveFlags, s *settings.Settings) (er
 		if users, err = awaitUsers(ctx, c); err != nil {
 			return err
 		}
-		// The frontend checks this too, but by then a rehearsal would be in the real shop's place for backups.
+		// The frontend checks this too, but by then a trial would be in the real shop's place for backups.
 		if err := claimPaymentMode(cmd, c, f.paymentMode()); err != nil {
 			return err
 		}
@@ -349,7 +349,7 @@ func (o servingOutput) Table(w io.Writer) {
 	console.Row(w, "  Settings", servedir.Dir(o.DataDir).Path(servedir.Settings))
 	console.Row(w, "  Backups", o.Backups)
 	if o.TestMode && o.local {
-		console.Row(w, "  Phones", "cannot reach it; to rehearse in your network, add --listen 0.0.0.0:8080")
+		console.Row(w, "  Phones", "cannot reach it; to try it in your network, add --listen 0.0.0.0:8080")
 	}
 	switch {
 	case o.Setup != "":

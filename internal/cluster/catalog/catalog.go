@@ -145,7 +145,7 @@ func (c *Catalog) readShard(shard holdfast.ShardID, m *fsm.Machine, changed map[
 
 func (e *Event) setListing(l fsm.Listing) {
 	e.Title = l.Title
-	e.Published = l.Published
+	e.Published = l.Published && e.Organization != eventspec.RehearsalOrganization // no list shows such a copy to visitors
 	e.Finished = l.Finished
 	e.StartsMs = l.StartsMs
 	e.EndsMs = l.EndsMs

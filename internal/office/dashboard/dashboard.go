@@ -182,6 +182,8 @@ func (d *Dashboard) routes() []route {
 		{"POST /events/{event}/orders/{order}/refund", orderEditors, orderForm(refundOrder)},
 		{"POST /events/{event}/orders/{order}/refund/preview", orderEditors, d.previewRefund},
 		{"POST /events/{event}/orders/{order}/failed-refund", refundManagers, orderForm(resolveFailedRefund)},
+		{"GET /events/{event}/rehearsals", figureReaders, d.rehearsalsPage},
+		{"POST /events/{event}/rehearsals/stop", owners, d.stopRehearsal},
 		{"GET /events/{event}/write", orderReaders, d.holderMailPage},
 		{"POST /events/{event}/write", owners, d.holderMailPage},
 		{"GET /events/{event}/date", orderReaders, d.datePage},
@@ -224,6 +226,7 @@ var tabs = []tab{
 	{"Door", "/door", allStaff},
 	{"Reports", "/reports", allStaff},
 	{"All dates", "/dates", allStaff},
+	{"Rehearsals", "/rehearsals", figureReaders},
 	{"Mail to holders", "/write", orderReaders},
 	{"Postpone or cancel", "/date", owners},
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
@@ -85,6 +86,8 @@ var allowed = map[string]string{
 	"POST /orders/{order}/refund/preview": "owner box-office support",
 	"POST /orders/{order}/failed-refund":  "owner support",
 	"GET /write":                          readOrders,
+	"GET /rehearsals":                     readFigures,
+	"POST /rehearsals/stop":               "owner",
 	"POST /write":                         "owner",
 	"GET /date":                           readOrders,
 	"POST /date/postpone":                 "owner",
@@ -102,10 +105,17 @@ func TestEveryRoleTriesEveryRoute(t *testing.T) {
 	s := newSite(t)
 	s.as(holdfast.RoleOwner).form(gala+"/edit/details").attach("picture", "a.png", pngOf(4, 3)).send().confirm()
 	values := strings.NewReplacer("{step}", "prices", "{file}", "tickets.csv", "{order}", s.sell(0, 1).String())
+	s.must(conn.Of(s.client).SubmitToDirectory(t.Context(), &command.StartRehearsal{
+		Organization: "acme",
+		Rehearsal:    "rh_1",
+		Original:     "gala",
+		Key:          make([]byte, organization.RehearsalKeyBytes),
+		Plan:         organization.RehearsalPlan{Visitors: 100, Machines: 1, ArrivalSeconds: 1, SaleSeconds: 1},
+	}))
 	try := func(b *browser, route string) page {
 		method, path, _ := strings.Cut(values.Replace(route), " ")
 		if method == http.MethodPost {
-			return b.post(gala + path)
+			return b.post(gala+path, "rehearsal", "rh_1")
 		}
 		return b.get(gala + path)
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
-// This file has what a shop offers for rehearsals: an example event, and a page with the mails that were not sent.
+// This file has what a shop offers in test mode: an example event, and a page with the mails that were not sent.
 
 // TestMode reports whether the shop's payments move no money.
 func (req *request) TestMode() bool { return req.d.TestMode }

@@ -30,6 +30,9 @@ func init() {
 		for _, result := range eventcheck.Run(c, c.Client, c.Event, c.Members, nil, c.now()) {
 			out.Checks = append(out.Checks, organizer.Check(result))
 		}
+		if advice := c.rehearsalAdvice(); advice != "" {
+			out.Checks = append(out.Checks, organizer.Check{Check: "rehearsal", Advice: advice})
+		}
 		return out, nil
 	})
 	handle(organizer.DeleteEvent, func(c *Call, _ *organizer.EventRef) (organizer.None, error) {

@@ -318,6 +318,7 @@ func TestInterruptedChangesOfAnOrderHappenOnce(t *testing.T) {
 var withoutKey = []*organizer.Row{organizer.CreateEvent.Row, organizer.PutCodes.Row, organizer.RevokeCodes.Row,
 	organizer.CreateAPIKey.Row, organizer.UndoScan.Row, organizer.CreateWebhook.Row,
 	organizer.CopyShow.Row, organizer.RepeatDate.Row,
+	organizer.StopRehearsal.Row,         // see TestARehearsalStartsAndStopsOnce
 	organizer.ConnectPaymentAccount.Row, // see TestKeysOfAnAccountAreCheckedAndNeverComeBack
 	organizer.RunPaymentSelftest.Row,    // a repeat is another test
 	organizer.Redeliver.Row}             // the receiver knows a repeat by its id
@@ -353,5 +354,24 @@ func TestChangesWithoutAKeyCanBeRepeated(t *testing.T) {
 			!slices.Contains(withoutKey, row) {
 			t.Errorf("%s needs the header Idempotency-Key, or a test that it can be repeated without", row.Name)
 		}
+	}
+}
+
+func TestARehearsalStartsAndStopsOnce(t *testing.T) {
+	s := newShop(t)
+	s.twice(stepOf(organizer.CreateEvent, organizer.EventFile{File: galaFile}))
+	operator := New(Config{DataClient: s.client}).AsOperator("acme")
+	start := organizer.RehearsalRequest{EventAction: organizer.EventAction{Event: "gala", IdempotencyKey: "one"}}
+	start.Visitors = 100
+	ref := organizer.RehearsalRef{EventRef: organizer.EventRef{Event: "gala"}}
+	for _, want := range []string{organizer.RehearsalRunning, organizer.RehearsalAborted} {
+		r, err := organizer.StartRehearsal.Call(t.Context(), operator, start)
+		s.must(err)
+		if r.State != want || ref.Rehearsal != "" && r.ID != ref.Rehearsal {
+			t.Errorf("want it %s: %+v", want, r)
+		}
+		ref.Rehearsal = r.ID
+		_, err = organizer.StopRehearsal.Call(t.Context(), operator, ref)
+		s.must(err)
 	}
 }

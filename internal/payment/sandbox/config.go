@@ -51,6 +51,22 @@ type Config struct {
 	Transport http.RoundTripper
 }
 
+// BusyProvider returns the settings of a busy payment provider: some responses are slow, and webhooks can be late, duplicated,
+// reordered or lost. limit is the number of requests per second in all, of which each endpoint may have a quarter.
+func BusyProvider(seed uint64, limit uint32) Config {
+	limits := payment.ScaledLimits(limit)
+	return Config{
+		Seed:            seed,
+		ReadsPerSecond:  limits.ReadsPerSecond,
+		WritesPerSecond: limits.WritesPerSecond,
+		TotalPerSecond:  limits.TotalPerSecond,
+		Latency:         Latency{Base: 5 * time.Millisecond, Mean: 20 * time.Millisecond, Max: time.Second},
+		LateAfter:       2 * time.Second,
+		RefundAfter:     time.Second,
+		Webhooks:        Webhooks{Spread: 300 * time.Millisecond, DuplicatesPerMille: 50, LostPerMille: 20},
+	}
+}
+
 // Latency describes a random delay: Base plus an exponentially distributed time that averages Mean, capped at Max.
 type Latency struct{ Base, Mean, Max time.Duration }
 

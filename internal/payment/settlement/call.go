@@ -78,3 +78,9 @@ func (w *Worker) awaitPermit(ctx context.Context, class payment.PriorityClass, s
 	}
 	return err
 }
+
+// RequestsPerSecond returns the largest argument of payment.ScaledLimits that is within the account's configured limits.
+func (w *Worker) RequestsPerSecond() uint32 {
+	limits := w.limiter.limits
+	return min(limits.TotalPerSecond, 4*limits.ReadsPerSecond, 4*limits.WritesPerSecond)
+}

@@ -173,8 +173,8 @@ func (limiter *RateLimiter) run() {
 // trips to the cluster. It returns 0 for rate limits below 200 per second, where permits are too scarce to risk leaving
 // some unused.
 func (limiter *RateLimiter) prefetchMax() uint32 {
-	return min(limiter.limits.ReadsPerSecond/200, limiter.limits.WritesPerSecond/200,
-		limiter.limits.TotalPerSecond/200, 128)
+	lowest := min(limiter.limits.ReadsPerSecond, limiter.limits.WritesPerSecond, limiter.limits.TotalPerSecond)
+	return min(lowest/200*4, 128)
 }
 
 // fallbackInterval is how long to wait before asking the local fallback budget for permits again.

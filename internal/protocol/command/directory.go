@@ -109,6 +109,9 @@ func validOrganization(name string) error {
 	if strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-") != "" {
 		return malformed("organization", "%q: lower-case letters, digits and dashes only", name)
 	}
+	if name == eventspec.RehearsalOrganization {
+		return malformed("organization", "%q is reserved", name)
+	}
 	return nil
 }
 

@@ -118,6 +118,11 @@ var table = [256]row{
 	52: define[NoteKeyUse]("note_key_use", settlement, directory),
 	53: define[EndSession]("end_session", settlement, directory),
 
+	35: define[StartRehearsal]("start_rehearsal", owners, directory|audited),
+	36: define[StopRehearsal]("stop_rehearsal", owners, directory|audited),
+	37: define[HostRehearsal]("host_rehearsal", settlement, directory),
+	38: define[EndRehearsal]("end_rehearsal", settlement, directory|long),
+
 	25: define[MoveEvent]("move_event", role.Operator, long|audited),
 	68: define[ReassignEvent]("reassign_event", role.Operator, directory),
 	32: define[HashState]("hash_state", role.Operator, 0),

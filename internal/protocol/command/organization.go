@@ -19,6 +19,10 @@ func OrganizationOf(c Command) string {
 		return c.User.Organization
 	case *NoteKeyUse:
 		return c.Organization
+	case *StartRehearsal:
+		return c.Organization
+	case *StopRehearsal:
+		return c.Organization
 	case *PutOrganization:
 		return c.Organization.Name
 	case *PutProfile:

@@ -7,10 +7,12 @@
 package permission
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -154,6 +156,13 @@ func CheckBatch(
 		}
 		batch = rest
 		kind := command.KindOf(cmd)
+		if kind.Roles()&has == 0 && has == role.Settlement && kind.Roles()&role.Owner != 0 {
+			if err := checkOrganization(ownerOfRehearsals, d, cmd, organizationOf); err == nil {
+				continue
+			} else if !errors.Is(err, holdfast.Denied) && !errors.Is(err, holdfast.NotFound) {
+				return err
+			}
+		}
 		if kind.Roles()&has == 0 {
 			return denied(caller, "send "+kind.String()+" commands")
 		}
@@ -170,6 +179,9 @@ func CheckBatch(
 	}
 	return nil
 }
+
+// ownerOfRehearsals has rights that settlement frontends have too: they create, open and delete the copies of rehearsals.
+var ownerOfRehearsals = Caller{User: holdfast.User{Organization: eventspec.RehearsalOrganization, Role: holdfast.RoleOwner}}
 
 // checkSale returns an error if the caller may not make this kind of sale. Edge frontends lack the payment provider's
 // secret key and cannot verify a payment, so they may not complete a paid sale. Only operators, owners and box office

@@ -157,6 +157,8 @@ var (
 	// PaymentAccounts lists the organizations' own accounts without their keys, and PaymentKeys with them.
 	PaymentAccounts = define[PaymentAccountsRequest, PaymentAccountList]("payment_accounts", programs|role.Owner, OfDirectory)
 	PaymentKeys     = define[PaymentAccountsRequest, PaymentAccountList]("payment_keys", trusted, OfDirectory|NeverStale)
+	// Rehearsals lists rehearsals, the newest first.
+	Rehearsals = define[RehearsalsRequest, []organization.Rehearsal]("rehearsals", anyone, OfDirectory)
 	// WebhookOwners lists the organizations that have a webhook.
 	WebhookOwners = define[None, []string]("webhook_owners", trusted, OfDirectory|NeverStale)
 	Webhooks      = define[WebhooksRequest, []organization.Endpoint]("webhooks", trusted|role.Owner, OfDirectory|NeverStale)

@@ -139,3 +139,9 @@ type LatencyReport struct {
 	OrdersPerMinute  uint32            // order rate that the provider's rate limit allows; 0 if unknown
 	CPUPercent       uint8             `cbor:",omitzero"` // how busy the cores of its machine were; 0 if unknown
 }
+
+// RehearsalsRequest asks for the rehearsals of one event, or with Running for the one that has not ended.
+type RehearsalsRequest struct {
+	Event   string // its name
+	Running bool
+}

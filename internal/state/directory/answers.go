@@ -93,6 +93,11 @@ var answers = query.Table(
 			return m.paymentAccounts(c, q, true), nil
 		}),
 
+	query.Answer(query.Rehearsals,
+		func(m *Machine, c *query.Call, q query.RehearsalsRequest) ([]organization.Rehearsal, error) {
+			return m.rehearsals(c, q), nil
+		}),
+
 	query.Answer(query.WebhookOwners, func(m *Machine, _ *query.Call, _ query.None) (names []string, _ error) {
 		for _, name := range m.OrganizationNames() {
 			if len(m.recordsOf(name).Endpoints) > 0 {
@@ -161,7 +166,8 @@ func (m *Machine) onlyOrganization() string {
 		return ""
 	}
 	name := m.users[0].Organization
-	if m.users[len(m.users)-1].Organization != name || m.eventsPerOrganization[name] != len(m.byName) {
+	realEvents := len(m.byName) - m.eventsPerOrganization[eventspec.RehearsalOrganization]
+	if m.users[len(m.users)-1].Organization != name || m.eventsPerOrganization[name] != realEvents {
 		return ""
 	}
 	return name

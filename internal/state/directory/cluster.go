@@ -5,14 +5,18 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
 
-// This file stores what is true of the whole cluster: whether it is a rehearsal, and which members were removed.
+// This file stores what is true of the whole cluster: whether it is in test mode, which members were removed, and its
+// rehearsals.
 
 // cluster is copied into views and snapshots as a whole.
 type cluster struct {
 	PaymentMode holdfast.PaymentMode `cbor:"1,keyasint,omitzero"`
 	Removals    []holdfast.Removal   `cbor:"2,keyasint,omitempty"` // sorted by name; replaced on every change
+	// Rehearsals has the newest first, which alone may not have ended. It is replaced on every change.
+	Rehearsals []organization.Rehearsal `cbor:"3,keyasint,omitempty"`
 }
 
 func (m *Machine) putPaymentMode(c *command.PutPaymentMode) holdfast.Outcome {
@@ -35,5 +39,10 @@ func (m *Machine) checkCluster(broken func(rule, format string, args ...any)) {
 	c := &m.cluster
 	if c.PaymentMode > holdfast.ModeLive || !slices.Equal(c.Removals, holdfast.MergeRemovals(c.Removals, nil)) {
 		broken(ruleCluster, "the mode is %v, and the removals are %v", c.PaymentMode, c.Removals)
+	}
+	for i, r := range c.Rehearsals {
+		if i >= organization.AllRehearsalsKept || i > 0 && r.EndedMs == 0 || len(r.Report) > organization.RehearsalReportBytesMax {
+			broken(ruleCluster, "the rehearsal %s exceeds a limit, or has not ended before the next", r.ID)
+		}
 	}
 }

@@ -152,7 +152,8 @@ func (m *Machine) execute(cmd []byte, author string) command.Result {
 	decoded, err := m.decoder.Decode(cmd)
 	invariant.Require(err == nil, "%v", err)
 	switch decoded.(type) {
-	case *command.PutUser, *command.PutProfile, *command.PutTranslations, *command.PutInvitation, *command.PutWebhook:
+	case *command.PutUser, *command.PutProfile, *command.PutTranslations, *command.PutInvitation, *command.PutWebhook,
+		*command.StartRehearsal:
 		if !m.isOwnerOrProgram(author) {
 			return command.Result{Outcome: holdfast.NotAnOwner}
 		}
@@ -198,6 +199,14 @@ func (m *Machine) execute(cmd []byte, author string) command.Result {
 		return command.Result{Outcome: m.putPaymentMode(c)}
 	case *command.PutRemoval:
 		return command.Result{Outcome: m.putRemoval(c)}
+	case *command.StartRehearsal:
+		return m.startRehearsal(c)
+	case *command.StopRehearsal:
+		return command.Result{Outcome: m.stopRehearsal(c)}
+	case *command.HostRehearsal:
+		return command.Result{Outcome: m.hostRehearsal(c)}
+	case *command.EndRehearsal:
+		return command.Result{Outcome: m.endRehearsal(c)}
 	case *command.AddShard:
 		return m.addShard(c)
 	case *command.ReassignEvent:

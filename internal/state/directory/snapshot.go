@@ -274,6 +274,7 @@ type snapshotTables struct {
 // tablesBytesMax is more than the tables can take. A key, a user, an organization, a removal, an ended session and a
 // shard's member each take less than 1 KiB.
 const tablesBytesMax = auditlog.AllBytesMax + AllRecordsBytesMax + (holdfast.RemovalsMax+endedSessionsMax)<<10 +
+	organization.AllRehearsalsKept*2*organization.RehearsalReportBytesMax +
 	(holdfast.FrontendKeysMax+holdfast.UsersMax+holdfast.OrganizationsMax+holdfast.ShardsMax*holdfast.MembersMax)<<10
 
 func (m *Machine) restoreTables(in *checksumReader) error {

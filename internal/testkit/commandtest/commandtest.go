@@ -3,6 +3,7 @@
 package commandtest
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
@@ -14,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/testkit/spectest"
 )
 
@@ -31,6 +33,12 @@ func Of(kind command.Kind, seed uint64) command.Command {
 		}
 		if put, ok := c.(*command.PutEvent); ok && len(put.Dates) > 0 { // random dates would not fit the description
 			put.Dates = []command.DateUpdate{{Event: put.Event + 1, ExpectedVersion: put.Dates[0].ExpectedVersion, Date: dateOf(&put.Spec)}}
+		}
+		if start, ok := c.(*command.StartRehearsal); ok { // random numbers would rarely all be within their limits
+			start.Key = bytes.Repeat([]byte{byte(random.Uint32())}, organization.RehearsalKeyBytes)
+			start.Plan = organization.RehearsalPlan{Visitors: 10 + random.Uint32N(1000), Machines: 1, ArrivalSeconds: 1,
+				SaleSeconds: 1, ProviderLimit: oneOf[uint32](random, 0, 25), Wishes: random.Uint32N(101),
+				LoseLeader: start.Plan.LoseLeader, Seed: start.Plan.Seed}
 		}
 		if !kind.CanHaveKey() && !kind.IsPreparatory() {
 			c.Head().IdempotencyKey = holdfast.IdempotencyKey{}

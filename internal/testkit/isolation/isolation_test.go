@@ -63,6 +63,7 @@ func TestTenantsAreApart(t *testing.T) {
 		staff[r] = w.user("staff-"+r.String(), "acme", r)
 	}
 	owner := staff[holdfast.RoleOwner]
+	w.rehearse(tr.victim)
 	tr.state = tr.stateSeenBy(owner)
 	unchanged := func(by string) {
 		now := tr.stateSeenBy(owner)
@@ -427,22 +428,23 @@ func (tr *trial) tryRoutes(own *tenant) {
 			"order": {
 				objectsOf.order.String(),
 			},
-			"hold":     {objectsOf.hold.String()},
-			"effect":   {objectsOf.effect.String()},
-			"file":     {"tickets.csv"},
-			"report":   {"tickets"},
-			"mail":     {objectsOf.person.Mail},
-			"name":     {"shop"},
-			"link":     {"none"},
-			"language": {"de"},
-			"webhook":  {"wh_" + objectsOf.spec.Organization},
-			"delivery": {"msg_" + objectsOf.spec.Name},
-			"scan":     {holdfast.ScanID{1}.String()},
-			"account":  {"acct_" + objectsOf.spec.Organization},
-			"action":   {"look"},
-			"step":     {"details"},
-			"number":   {"1"},
-			"$":        {""},
+			"hold":      {objectsOf.hold.String()},
+			"effect":    {objectsOf.effect.String()},
+			"file":      {"tickets.csv"},
+			"report":    {"tickets"},
+			"mail":      {objectsOf.person.Mail},
+			"name":      {"shop"},
+			"link":      {"none"},
+			"language":  {"de"},
+			"webhook":   {"wh_" + objectsOf.spec.Organization},
+			"delivery":  {"msg_" + objectsOf.spec.Name},
+			"rehearsal": {objectsOf.rehearsal},
+			"scan":      {holdfast.ScanID{1}.String()},
+			"account":   {"acct_" + objectsOf.spec.Organization},
+			"action":    {"look"},
+			"step":      {"details"},
+			"number":    {"1"},
+			"$":         {""},
 		}
 		method, path, _ := strings.Cut(pattern, " ")
 		path = wildcard.ReplaceAllStringFunc(path, func(name string) string {

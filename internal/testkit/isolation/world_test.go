@@ -143,6 +143,7 @@ type tenant struct {
 	invited   holdfast.AccessCode
 	promo     holdfast.PromoCode
 	mailHash  holdfast.MailHash
+	rehearsal string // exists after world.rehearse
 }
 
 // imaginary returns a tenant whose objects do not exist.
@@ -158,6 +159,7 @@ func (w *world) imaginary(organization string) *tenant {
 		mailHash:  holdfast.MailHash{1},
 		effect:    1 << 40,
 		orderCode: 1,
+		rehearsal: fmt.Sprintf("rh_%d", w.events),
 	}
 	rand.Read(t.hold[:])
 	rand.Read(t.order[:])
@@ -264,4 +266,15 @@ func (w *world) tenant(name string) *tenant {
 	do(&command.RecordDelivery{Organization: name, Webhook: "wh_" + name, Delivery: organization.Delivery{
 		Message: "msg_" + t.spec.Name, Event: t.event, Order: t.order, OrderCode: t.orderCode.String()}})
 	return t
+}
+
+// rehearse starts a tenant's rehearsal. Not every tenant has one, because a site runs one at a time.
+func (w *world) rehearse(t *tenant) {
+	w.must(conn.Of(w.client).SubmitToDirectory(w.Context(), &command.StartRehearsal{
+		Organization: t.spec.Organization,
+		Rehearsal:    t.rehearsal,
+		Original:     t.spec.Name,
+		Key:          make([]byte, organization.RehearsalKeyBytes),
+		Plan:         organization.RehearsalPlan{Visitors: 100, Machines: 1, ArrivalSeconds: 1, SaleSeconds: 1},
+	}))
 }

@@ -85,26 +85,11 @@ const shopSettings = `theme: {name: Harbour Tickets}
 limits: {frontends: 2, in_flight: 4096, session_per_second: 20, session_burst: 60}
 `
 
-// SandboxConfig makes the sandbox behave like a busy payment provider: some responses are slow, and webhooks can be
-// late, duplicated, reordered or lost. limit is the number of requests per second in all, of which each endpoint may have
-// a quarter; 0 means ProviderLimitDefault.
+// SandboxConfig returns sandbox.BusyProvider for the shop's account. A limit of 0 means ProviderLimitDefault.
 func SandboxConfig(seed uint64, limit uint32) sandbox.Config {
-	limits := payment.ScaledLimits(cmp.Or(limit, ProviderLimitDefault))
-	return sandbox.Config{
-		Seed:            seed,
-		Account:         ShopAccount,
-		ReadsPerSecond:  limits.ReadsPerSecond,
-		WritesPerSecond: limits.WritesPerSecond,
-		TotalPerSecond:  limits.TotalPerSecond,
-		Latency: sandbox.Latency{
-			Base: 5 * time.Millisecond,
-			Mean: 20 * time.Millisecond,
-			Max:  time.Second,
-		},
-		LateAfter:   2 * time.Second,
-		RefundAfter: time.Second,
-		Webhooks:    sandbox.Webhooks{Spread: 300 * time.Millisecond, DuplicatesPerMille: 50, LostPerMille: 20},
-	}
+	cfg := sandbox.BusyProvider(seed, cmp.Or(limit, ProviderLimitDefault))
+	cfg.Account = ShopAccount
+	return cfg
 }
 
 // StartShop starts the sandbox and the frontends, and does not wait for them: Shop.Ready does. The caller must close the

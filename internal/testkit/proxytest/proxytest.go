@@ -26,6 +26,8 @@ import (
 // Proxy is one proxy with TLS in front of two frontends.
 type Proxy struct {
 	URL string // the frontends' public URL
+	// NoCache turns the cache of nginx off. Set it before Start.
+	NoCache bool
 
 	tb                   testing.TB
 	dir                  string
@@ -72,7 +74,7 @@ func (p *Proxy) Start(name string, frontends [2]string) {
 	switch name {
 	case "nginx":
 		// This stands for the distribution's nginx.conf, which includes ours.
-		text := "daemon off; user root; pid nginx.pid; worker_processes 2; events {}\nhttp {\n"
+		text := "daemon off; user root; pid nginx.pid; worker_processes 2; events { worker_connections 8192; }\nhttp {\n"
 		for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
 			text += fmt.Sprintf("%s_temp_path %[1]s;\n", kind)
 		}
@@ -128,6 +130,9 @@ func (p *Proxy) copyConfigurations(frontends [2]string) {
 	for _, file := range files {
 		text, err := os.ReadFile(filepath.Join(shipped, file.Name()))
 		p.must(err)
+		if p.NoCache {
+			text = bytes.ReplaceAll(text, []byte("proxy_cache holdfast;"), []byte("proxy_cache off;"))
+		}
 		p.write(file.Name(), local.Replace(string(text)))
 	}
 	cert, key := Certificate()

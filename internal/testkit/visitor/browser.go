@@ -16,7 +16,8 @@ import (
 
 // Resource is a response that Get has loaded, such as a page or a static file.
 type Resource struct {
-	Body      []byte        // raw bytes as received; static files and seat maps are still gzipped
+	Body      []byte // raw bytes as received; static files and seat maps are still gzipped
+	Gzipped   bool
 	SharedFor time.Duration // how long a CDN may cache it; 0 if not cacheable
 }
 

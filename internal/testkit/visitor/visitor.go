@@ -167,7 +167,7 @@ func (v *Visitor) tryOnce(ctx context.Context, method, path, key string, body []
 		return parseAPIError(res, text)
 	}
 	if isResource {
-		*resource = Resource{Body: text, SharedFor: sharedFor(res.Header)}
+		*resource = Resource{Body: text, Gzipped: res.Header.Get("Content-Encoding") == "gzip", SharedFor: sharedFor(res.Header)}
 		return nil
 	}
 	if response == nil || len(text) == 0 {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"maps"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -48,9 +49,11 @@ type Accounts struct {
 	site *LimitedPayments // nil if the site has no account
 	// allOwn has the limiters for all organizations together, so that an outage of the provider cannot take all of the
 	// frontend's requests.
-	allOwn  *LimitedPayments
-	own     atomic.Pointer[map[string]*ownAccount] // by id; replaced on every change
-	refresh chan struct{}                          // asks Run to read the accounts now; capacity 1
+	allOwn *LimitedPayments
+	own    atomic.Pointer[map[string]*ownAccount] // by id; replaced on every change
+	// rehearsal is the account of the running rehearsal, or nil.
+	rehearsal atomic.Pointer[LimitedPayments]
+	refresh   chan struct{} // asks Run to read the accounts now; capacity 1
 }
 
 type ownAccount struct {
@@ -115,6 +118,12 @@ func (a *Accounts) For(event *eventcache.Event) Payments {
 
 // ByID is For with an account's id. An id that no organization has stands for the site's own account.
 func (a *Accounts) ByID(id string) Payments {
+	if strings.HasPrefix(id, rehearsalAccountPrefix) { // it must never reach a real provider
+		if p := a.rehearsal.Load(); p != nil {
+			return p
+		}
+		return nil
+	}
 	if own := (*a.own.Load())[id]; own != nil {
 		return own.payments
 	}
@@ -122,6 +131,21 @@ func (a *Accounts) ByID(id string) Payments {
 		return nil
 	}
 	return a.site
+}
+
+const rehearsalAccountPrefix = "acct_rehearsal_"
+
+// RehearsalAccount returns the id of the test account to which the copy of a rehearsal is paid. Each has its own, because the
+// cluster remembers an account's rate limits.
+func RehearsalAccount(rehearsal string) string { return rehearsalAccountPrefix + rehearsal }
+
+// SetRehearsal makes p the account of the running rehearsal. nil removes it.
+func (a *Accounts) SetRehearsal(p Payments) {
+	if p == nil {
+		a.rehearsal.Store(nil)
+		return
+	}
+	a.rehearsal.Store(LimitConcurrency(p, a.cfg.CallsMax))
 }
 
 // HandleWebhook handles a webhook for the accounts of an organization, or for the site's own if name is empty. Only the

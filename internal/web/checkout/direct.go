@@ -44,6 +44,7 @@ func (s *DirectPayments) Stats() *settlement.Stats { return s.worker.Stats() }
 func (s *DirectPayments) ProviderInfo() ProviderInfo {
 	info := s.info
 	info.PaymentsPerSecond = s.worker.PaymentsPerSecond()
+	info.RequestsPerSecond = s.worker.RequestsPerSecond()
 	return info
 }
 

@@ -132,6 +132,13 @@ func messageOf(a Attempt) attemptMessage {
 // ProviderInfo returns what browsers need to know about the payment provider.
 func (c *ForwardedPayments) ProviderInfo() ProviderInfo { return c.info }
 
+// WithInfo returns a client of the same frontends for another account.
+func (c *ForwardedPayments) WithInfo(info ProviderInfo) *ForwardedPayments {
+	other := *c
+	other.info = info
+	return &other
+}
+
 // GetOrCreate creates the provider's payment for a buyer's attempt to pay, or finds the one that already exists.
 func (c *ForwardedPayments) GetOrCreate(ctx context.Context, a Attempt) (Form, error) {
 	var r ForwardedResponse

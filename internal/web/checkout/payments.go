@@ -55,6 +55,7 @@ type ProviderInfo struct {
 	TestCards         []TestCard      // only for the sandbox
 	Methods           payment.Methods // what buyers can pay with; empty means cards
 	PaymentsPerSecond float64         // payments that the account's rate limits allow to begin; 0 if unknown
+	RequestsPerSecond uint32          // see settlement.Worker.RequestsPerSecond; 0 if unknown
 }
 
 // Mode returns the mode of the publishable key, live or test; 0 if there is no key.

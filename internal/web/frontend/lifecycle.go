@@ -23,6 +23,7 @@ func (s *Server) Open(ctx context.Context) error {
 	s.wg.Go(func() { s.beaconFetcher.Run(s.ctx) })
 	s.wg.Go(s.events.EvictIdle)
 	s.wg.Go(func() { s.accounts.Run(s.ctx) })
+	s.wg.Go(func() { s.rehearsals.Run(s.ctx) })
 	paymentsPerSecond := func(account string) float64 {
 		if payments := s.accounts.ByID(account); payments != nil {
 			return payments.ProviderInfo().PaymentsPerSecond

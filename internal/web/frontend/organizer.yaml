@@ -980,6 +980,65 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Queue"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/rehearsals:
+    get:
+      operationId: listRehearsals
+      summary: "List the rehearsals of an event"
+      description: "It lists an event's rehearsals, the newest first. An organization keeps its last ten. Roles: owner, box-office, support, auditor, viewer. Command: holdfast rehearsal list."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/RehearsalList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: startRehearsal
+      summary: "Rehearse an on-sale: send simulated buyers through your own site, and get a report"
+      description: "It allows a rehearsal of an event's sale. The site then makes a hidden copy of the event with test payments, and waits for the crowd that \"holdfast rehearse\" sends. It removes the copy afterwards, and also if no crowd comes within half a minute. A site runs one rehearsal at a time. Roles: owner. Command: holdfast rehearse."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RehearsalRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Rehearsal"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/rehearsals/{rehearsal}:
+    get:
+      operationId: getRehearsal
+      summary: "Show a rehearsal and its results"
+      description: "It reads a rehearsal, with its report once it has one. Roles: owner, box-office, support, auditor, viewer. Command: holdfast rehearsal show."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: rehearsal, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Rehearsal"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/rehearsals/{rehearsal}/report.html:
+    get:
+      operationId: getRehearsalReport
+      summary: "Download the report of a rehearsal as an HTML file"
+      description: "It downloads the report as one HTML file. Roles: owner, box-office, support, auditor, viewer. Command: holdfast rehearsal report."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: rehearsal, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/rehearsals/{rehearsal}/stop:
+    post:
+      operationId: stopRehearsal
+      summary: "Stop a rehearsal, and remove its copy of the event"
+      description: "It ends a rehearsal without a report. The copy is gone a few seconds later. Roles: owner. Command: holdfast rehearsal stop."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: rehearsal, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Rehearsal"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/repeat:
     post:
       operationId: repeatDate
@@ -1521,6 +1580,15 @@ components:
       type: object
       required: [tickets, arrived, inside, conflicts, doors]
       description: Attendance counts who is in.
+    AuditCheck:
+      properties:
+        name: {type: string}
+        ok: {type: boolean}
+        detail: {type: string}
+      additionalProperties: false
+      type: object
+      required: [name, ok, detail]
+      description: AuditCheck is one comparison of what buyers were told, what the cluster has, and what the provider has charged.
     AuditList:
       properties:
         items: {items: {$ref: '#/components/schemas/AuditRecord'}, type: array}
@@ -1746,6 +1814,22 @@ components:
       type: object
       required: [capacity, free, held, paying, sold, blocked]
       description: Counts holds the number of seats in each state.
+    CrowdResults:
+      properties:
+        answered: {type: integer, description: visitors whose visit came to an end}
+        dropped: {type: integer, description: visitors who gave up on a request without an answer}
+        turned_away: {type: integer, description: 'visitors who could not join the waiting room, and were told why'}
+        wait: {$ref: '#/components/schemas/Percentiles', description: 'until the turn, of those who had one'}
+        join: {$ref: '#/components/schemas/Percentiles', description: from the arrival until the visitor is in the waiting room}
+        hold: {$ref: '#/components/schemas/Percentiles'}
+        checkout: {$ref: '#/components/schemas/Percentiles'}
+        polls: {type: integer, description: of the waiting room's shared status}
+        polls_cached: {type: integer, description: those that a proxy or a CDN has answered}
+        strain: {type: string, description: strain says why a machine of the crowd could not keep up. It is empty if all could.}
+      additionalProperties: false
+      type: object
+      required: [answered, dropped, turned_away, wait, join, hold, checkout, polls, polls_cached]
+      description: CrowdResults is what simulated visitors have experienced.
     DailySales:
       properties:
         days: {items: {$ref: '#/components/schemas/DayTotal'}, type: array, description: 'of each day on which something was booked, oldest first'}
@@ -1892,6 +1976,14 @@ components:
       type: object
       required: [field]
       description: Difference is a field whose value differs between two versions of an event.
+    DiskSpeed:
+      properties:
+        node: {type: string}
+        write_ms: {type: number}
+      additionalProperties: false
+      type: object
+      required: [node, write_ms]
+      description: DiskSpeed is the median time in which a node wrote to its log during a sale.
     DoorCount:
       properties:
         name: {type: string}
@@ -2633,6 +2725,14 @@ components:
       type: object
       required: [secret_key, webhook_secrets, publishable_key]
       description: PaymentKeysRequest has the keys of an account at Stripe.
+    Percentiles:
+      properties:
+        p50_ms: {type: number}
+        p99_ms: {type: number}
+      additionalProperties: false
+      type: object
+      required: [p50_ms, p99_ms]
+      description: Percentiles are the median and the 99th percentile of a time.
     Phase:
       properties:
         name: {type: string}
@@ -2924,6 +3024,90 @@ components:
       additionalProperties: false
       type: object
       description: RefundRequest has one of all, tickets and seats, or only an amount, or owed.
+    Rehearsal:
+      properties:
+        id: {type: string}
+        event: {type: string}
+        state: {type: string, description: 'running, stopping, finished or aborted'}
+        started_at: {type: string, format: date-time}
+        plan: {$ref: '#/components/schemas/RehearsalPlan'}
+        summary: {type: string, description: 'its result in a sentence or two, or why it has none'}
+        key: {type: string, description: 'key lets a crowd in. Only owners get it, and only while the rehearsal runs.'}
+        report: {$ref: '#/components/schemas/RehearsalReport'}
+      additionalProperties: false
+      type: object
+      required: [id, event, state, started_at, plan]
+      description: Rehearsal is a rehearsal.
+    RehearsalFinding:
+      properties:
+        cause: {type: string}
+        title: {type: string}
+        text: {type: string}
+        advice: {type: string}
+      additionalProperties: false
+      type: object
+      required: [cause, title, text, advice]
+      description: RehearsalFinding is something that held a sale back, or would.
+    RehearsalList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/Rehearsal'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [items]
+      description: RehearsalList is a list of rehearsals.
+    RehearsalPlan:
+      properties:
+        visitors: {type: integer, description: 'number of visitors on all machines together, 10 to 1000000'}
+        machines: {type: integer, description: number of machines that share the crowd; 0 means 1}
+        arrival_seconds: {type: integer, description: 'how long visitors keep arriving, at most 600; 0 means 60'}
+        sale_seconds: {type: integer, description: 'how long to sell before the rest is estimated, at most 1800; 0 means 300'}
+        provider_limit: {type: integer, description: requests a second that the test provider allows; 0 means those of the event's account}
+        wishes: {type: integer, description: percentage of visitors who choose seats with a wish while they wait}
+        lose_leader: {type: boolean, description: 'hold up the crowd''s changes for a second, as the loss of a leader does'}
+        seed: {type: integer, description: seed of the visitors' decisions; 0 means other visitors each time}
+      additionalProperties: false
+      type: object
+      required: [visitors]
+      description: RehearsalPlan says how large a rehearsal is.
+    RehearsalReport:
+      properties:
+        title: {type: string}
+        opened_at: {type: string, format: date-time}
+        visitors: {type: integer}
+        machines: {type: integer}
+        seats: {type: integer, description: 'on public sale, on all dates'}
+        provider_limit: {type: integer}
+        lost_leader: {type: boolean}
+        sold: {type: integer}
+        orders: {type: integer}
+        orders_per_s: {type: number}
+        sell_out_ms: {type: integer, description: 'sell_out_ms is when 95 % of the seats are sold; 0 if this crowd does not buy so many. The last seats depend on how long abandoned holds last, and not on the site.'}
+        estimated: {type: boolean, description: 'the time was up before, so sell_out_ms follows from the last rate'}
+        crowd: {$ref: '#/components/schemas/CrowdResults'}
+        cause: {type: string, description: 'cause is what held the sale back most: crowd_machine, provider, rate, ceiling, slow_disk, proxy_cache, servers or none.'}
+        findings: {items: {$ref: '#/components/schemas/RehearsalFinding'}, type: array, description: the most important first}
+        disks: {items: {$ref: '#/components/schemas/DiskSpeed'}, type: array}
+        timeline: {items: {$ref: '#/components/schemas/SalePoint'}, type: array}
+        audit: {items: {$ref: '#/components/schemas/AuditCheck'}, type: array}
+        clean: {type: boolean, description: every check of the audit has passed}
+      additionalProperties: false
+      type: object
+      required: [title, opened_at, visitors, machines, seats, provider_limit, lost_leader, sold, orders, orders_per_s, sell_out_ms, estimated, crowd, cause, findings, disks, timeline, audit, clean]
+      description: RehearsalReport is the result of a rehearsal.
+    RehearsalRequest:
+      properties:
+        visitors: {type: integer, description: 'number of visitors on all machines together, 10 to 1000000'}
+        machines: {type: integer, description: number of machines that share the crowd; 0 means 1}
+        arrival_seconds: {type: integer, description: 'how long visitors keep arriving, at most 600; 0 means 60'}
+        sale_seconds: {type: integer, description: 'how long to sell before the rest is estimated, at most 1800; 0 means 300'}
+        provider_limit: {type: integer, description: requests a second that the test provider allows; 0 means those of the event's account}
+        wishes: {type: integer, description: percentage of visitors who choose seats with a wish while they wait}
+        lose_leader: {type: boolean, description: 'hold up the crowd''s changes for a second, as the loss of a leader does'}
+        seed: {type: integer, description: seed of the visitors' decisions; 0 means other visitors each time}
+      additionalProperties: false
+      type: object
+      required: [visitors]
+      description: RehearsalRequest asks for a rehearsal.
     ReleaseRequest:
       properties:
         buyer: {type: string, description: as given when the hold was made; none for a hold of the box office}
@@ -2965,6 +3149,18 @@ components:
       type: object
       required: [event, effects]
       description: RetriedEffects names the effects that will be tried again.
+    SalePoint:
+      properties:
+        at_ms: {type: integer}
+        sold: {type: integer}
+        waiting: {type: integer}
+        shopping: {type: integer}
+        hold_p90_ms: {type: integer}
+        limited_by: {type: string, description: as in Pacing}
+      additionalProperties: false
+      type: object
+      required: [at_ms, sold, waiting, shopping, hold_p90_ms, limited_by]
+      description: SalePoint is the state of a sale at one time.
     Sample:
       properties:
         at_ms: {type: integer, description: 'when the sample was taken, in Unix milliseconds'}

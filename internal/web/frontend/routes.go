@@ -7,10 +7,12 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
+	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/officehttp"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
+	"github.com/holdfast-db/holdfast/internal/web/rehearsalhttp"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -54,6 +56,8 @@ func (s *Server) handler() http.Handler {
 			limit = max(limit, checkout.MessageBytesMax)
 		} else if strings.HasPrefix(r.URL.Path, "/dashboard/events/") {
 			limit = eventFormBytesMax
+		} else if strings.HasPrefix(r.URL.Path, rehearsal.Path) {
+			limit = rehearsal.MessageBytesMax
 		}
 		r = officehttp.FromDashboardScript(r)
 		if !strings.HasPrefix(r.URL.Path, organizer.Path+"/") &&
@@ -96,6 +100,9 @@ func (s *Server) newMux() *http.ServeMux {
 		others.Add("/v1/", overload.Buyer, s.serveSandbox)
 		others.Add("/sandbox/", overload.Buyer, s.serveSandbox)
 	}
+	// These do nothing without the key of the running rehearsal.
+	others.Add("GET "+rehearsalhttp.Pattern, overload.Internal, s.rehearsals.Serve)
+	others.Add("POST "+rehearsalhttp.Pattern, overload.Internal, s.rehearsals.Serve)
 	others.Add("/", overload.Arrival, func(r *server.Request) error {
 		if allowed := allowedMethods(routesOnly, r.Request); allowed != "" {
 			r.Writer.Header().Set("Allow", allowed)

@@ -45,6 +45,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/rehearsalhttp"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 	"github.com/holdfast-db/holdfast/internal/web/signin"
@@ -55,13 +56,14 @@ type Server struct {
 	cfg Config
 
 	// The parts, which have the routes.
-	signIn   *signin.Service
-	queue    *queuehttp.Service
-	shop     *shop.Service
-	orders   *orders.Service
-	accounts *checkout.Accounts
-	checkout *checkouthttp.Service
-	office   *officehttp.Service
+	signIn     *signin.Service
+	queue      *queuehttp.Service
+	shop       *shop.Service
+	orders     *orders.Service
+	accounts   *checkout.Accounts
+	rehearsals *rehearsalhttp.Service
+	checkout   *checkouthttp.Service
+	office     *officehttp.Service
 
 	// What the parts share.
 	server *server.Server

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/rehearsalhttp"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 	"github.com/holdfast-db/holdfast/internal/web/signin"
@@ -49,6 +50,17 @@ func New(cfg Config) (*Server, error) {
 	s.accounts = checkout.NewAccounts(checkout.AccountsConfig{Client: cfg.Client, Site: cfg.Payments, Own: cfg.OwnAccounts,
 		CallsMax: cfg.Limits.callsMax(), Log: cfg.Logger})
 	s.external = s.accounts.Limiters()
+	s.rehearsals = rehearsalhttp.New(rehearsalhttp.Config{
+		Name:       cfg.Name,
+		Client:     cfg.Client,
+		Secret:     cfg.Secret,
+		Accounts:   s.accounts,
+		Settlement: cfg.Settlement,
+		Address:    cfg.Listener.Addr(),
+		UsesTLS:    cfg.TLS != nil,
+		PublicURL:  cfg.PublicURL,
+		Log:        cfg.Logger,
+	})
 	s.buildShared()
 	s.buildWaitingRoom()
 	s.buildShop()
@@ -90,6 +102,7 @@ func (s *Server) buildShared() {
 		Gate:           &s.gate,
 		PerAddress:     overload.NewNetworkShare(limits.AddressPerSecond, limits.AddressBurst, limits.Frontends),
 		ReadsOwnBody:   dashboard.ReadsOwnBody,
+		CrowdAddress:   s.rehearsals.VisitorAddress,
 		Registry:       s.registry,
 		Tracer:         cfg.Tracer,
 		Log:            cfg.Logger,

@@ -95,9 +95,9 @@ func parseTemplates(l *locale.Locale, a *assets) (map[string]*template.Template,
 		if err != nil {
 			return nil, err
 		}
-		return t.Parse(l.Template(string(source)))
+		return t.Parse(a.inline(l.Template(string(source))))
 	}
-	shared, err := parse(template.New("").Funcs(funcs(l, a)), "frame")
+	shared, err := parse(template.New("").Funcs(funcs(l)), "frame")
 	for _, name := range []string{"parts", "timer", "tickets", "wishparts"} {
 		if err == nil {
 			shared, err = parse(shared, name)
@@ -110,7 +110,7 @@ func parseTemplates(l *locale.Locale, a *assets) (map[string]*template.Template,
 	for _, name := range pageNames {
 		own, err := shared.Clone()
 		if err == nil {
-			own, err = parse(own, name)
+			own, err = parse(own.Funcs(template.FuncMap{"shared": sharedParts(own)}), name)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s in %s: %w", name, l.Name, err)

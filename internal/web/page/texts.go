@@ -14,9 +14,8 @@ import (
 )
 
 // funcs are the functions that templates can call. They format numbers, money and times.
-func funcs(l *locale.Locale, a *assets) template.FuncMap {
+func funcs(l *locale.Locale) template.FuncMap {
 	return template.FuncMap{
-		"asset": func(name string) string { return a.urls[name] },
 		"money": l.Money,
 		"prefix": func(c holdfast.Currency) string {
 			before, _ := l.CurrencyAffixes(c)

@@ -59,6 +59,11 @@ func (s *Server) NewRequest(w http.ResponseWriter, from *http.Request) *Request 
 		Address: s.address(from),
 		Visitor: s.identify(from),
 	}
+	if s.cfg.CrowdAddress != nil {
+		if imagined, isOfCrowd := s.cfg.CrowdAddress(w, from); isOfCrowd {
+			r.Address = imagined
+		}
+	}
 	if IsPage(from) {
 		r.Visitor.Token = "" // pages ignore tokens in the Authorization header
 	} else {

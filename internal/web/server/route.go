@@ -3,6 +3,7 @@ package server
 import (
 	"net/http"
 
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 )
 
@@ -39,6 +40,9 @@ func (s *Server) Serve(route Route) http.HandlerFunc {
 					return nil
 				}
 				return err
+			}
+			if r.Event.Spec().IsRehearsal() && name != r.Event.Ref.Name { // its name is a secret, but its id is not
+				return apierror.NotFound("event")
 			}
 		}
 		return route.Handler(r)

@@ -54,6 +54,8 @@ type Config struct {
 	Tracer   *tracing.Tracer
 	Log      *slog.Logger
 	Now      func() time.Time
+	// CrowdAddress returns the imagined address of a visitor in a rehearsal. It may be nil.
+	CrowdAddress func(http.ResponseWriter, *http.Request) (_ netip.Addr, isOfCrowd bool)
 }
 
 // Server runs the handlers of routes. It is safe for concurrent use.

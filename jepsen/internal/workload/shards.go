@@ -76,10 +76,20 @@ func (s *script) setUpOrganization() {
 		&command.PutPaymentAccount{Account: organization.PaymentAccount{Organization: name, ID: "acct_gone"}},
 		&command.PutPaymentMode{Mode: holdfast.ModeTest},
 		&command.PutRemoval{Removal: holdfast.Removal{Name: "gone", AtMs: 1}},
+		&command.StartRehearsal{Organization: name, Rehearsal: "rh_1", Original: "no-such-event",
+			Key:  make([]byte, organization.RehearsalKeyBytes),
+			Plan: organization.RehearsalPlan{Visitors: 10, Machines: 1, ArrivalSeconds: 1, SaleSeconds: 1}},
+		&command.HostRehearsal{Rehearsal: "rh_1", Host: organization.RehearsalHost{Process: "p", URL: "http://127.0.0.1:1"}},
+		&command.StopRehearsal{Organization: name, Rehearsal: "rh_1"},
+		&command.EndRehearsal{Rehearsal: "rh_1", Process: "p", Failure: "it was stopped"},
 	} {
 		s.step(command.KindOfCommand(cmd).String(), func(ctx context.Context) error {
 			*cmd.Head() = command.Header{}
-			return conn.Of(s.Client).SubmitToDirectory(ctx, cmd)
+			err := conn.Of(s.Client).SubmitToDirectory(ctx, cmd)
+			if errors.Is(err, holdfast.EventChanged) { // a frontend has taken the rehearsal up, or it has ended already
+				return nil
+			}
+			return err
 		})
 	}
 }

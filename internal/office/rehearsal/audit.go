@@ -1,4 +1,4 @@
-package demo
+package rehearsal
 
 import (
 	"context"
@@ -8,15 +8,14 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
-	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 )
 
-// This file audits the demo's sale. It compares the cluster's state with what the buyers were told and with what the
+// This file audits a sale. It compares the cluster's state with what the buyers were told and with what the
 // payment provider charged. It uses only the client library, so it is independent of the nodes' own checks.
 
 // evidence is the input of the audit: what the cluster and the payment provider have recorded, and what buyers were
@@ -25,13 +24,15 @@ type evidence struct {
 	event          view.Event // includes the cluster's own seat counts
 	seats          []holdfast.SeatState
 	orders         []holdfast.Order
-	blocked        int // seats that the demo took off sale
-	confirmed      []crowd.Sale
+	blocked        int // seats that were taken off sale
+	confirmed      []Purchase
 	unconfirmed    map[holdfast.HoldID]bool // holds whose buyers left without learning whether they had paid
 	holdViolations []string                 // holds that ended earlier than their buyers were told
 
+	buyers, answered int // visitors who were to come, and those whose visit came to an end
+
 	queue            holdfast.Queue
-	visits           []crowd.Visit
+	visits           []Visit
 	drawError        error             // error from verifying the queue's draw, or nil
 	queueNumbers     int               // number of distinct queue numbers that buyers received
 	duplicateNumbers int               // queue numbers that two buyers received
@@ -43,31 +44,35 @@ type evidence struct {
 }
 
 // collectEvidence reads the cluster and the provider after the sale.
-func (d *demonstration) collectEvidence(ctx context.Context, observed *crowd.Record) (evidence, error) {
-	c := d.client
+func (d *Director) collectEvidence(ctx context.Context, told *Told) (evidence, error) {
+	c := d.cfg.Client
+	room := d.room().EventRef
 	e := evidence{
-		blocked:          d.blockedSeats,
-		confirmed:        observed.Confirmed,
-		unconfirmed:      observed.Unconfirmed,
-		holdViolations:   observed.HoldViolations,
-		visits:           observed.Visits,
-		queueNumbers:     observed.QueueNumbers,
-		duplicateNumbers: observed.DuplicateNumbers,
-		lostEntries:      observed.EntriesLost(),
+		blocked:          d.cfg.Blocked,
+		confirmed:        told.Confirmed,
+		unconfirmed:      map[holdfast.HoldID]bool{},
+		holdViolations:   told.HoldViolations,
+		visits:           told.Visits,
+		queueNumbers:     told.QueueNumbers,
+		duplicateNumbers: told.DuplicateNumbers,
+		lostEntries:      told.EntriesLost,
 	}
-	err := e.read(ctx, c, d.event.EventRef)
+	for _, hold := range told.Unconfirmed {
+		e.unconfirmed[hold] = true
+	}
+	err := e.read(ctx, c, room)
 	if err != nil {
 		return e, err
 	}
-	if e.queue, err = c.Queue(ctx, d.event.EventRef); err != nil {
+	if e.queue, err = c.Queue(ctx, room); err != nil {
 		return e, err
 	}
-	record, err := c.DrawRecord(ctx, d.event.EventRef)
+	record, err := c.DrawRecord(ctx, room)
 	if err != nil {
 		return e, err
 	}
 	e.drawError = draw.Verify(record)
-	for _, date := range d.otherDates {
+	for _, date := range d.cfg.Dates[1:] {
 		var other evidence
 		if err := other.read(ctx, c, date.EventRef); err != nil {
 			return e, err
@@ -81,13 +86,16 @@ func (d *demonstration) collectEvidence(ctx context.Context, observed *crowd.Rec
 	return e, err
 }
 
-func (d *demonstration) readMoney(ctx context.Context, e *evidence) error {
-	payments, err := d.client.Payments(ctx, e.event.EventRef)
+func (d *Director) readMoney(ctx context.Context, e *evidence) error {
+	if !e.event.Spec.PaymentRules.Enabled() {
+		return nil
+	}
+	payments, err := d.cfg.Client.Payments(ctx, e.event.EventRef)
 	if err != nil {
 		return err
 	}
 	e.payments = payments.Payments
-	e.reconciliation, err = d.shop.Reconcile(ctx, d.client, e.event.EventRef)
+	e.reconciliation, err = d.cfg.Reconcile(ctx, e.event.EventRef)
 	return err
 }
 
@@ -110,48 +118,58 @@ func (e *evidence) read(ctx context.Context, c *client.Client, event holdfast.Ev
 	return nil
 }
 
-// auditReport is the result of the audit.
-type auditReport struct {
-	Capacity           int          `json:"capacity"`
-	Sold               int          `json:"sold"`
-	Held               int          `json:"held"`
-	Paying             int          `json:"paying"`
-	Free               int          `json:"free"`
-	Blocked            int          `json:"blocked"`
-	Orders             int          `json:"orders"`
-	DoubleSells        int          `json:"double_sells"`      // seats in two orders, or promised to two buyers
-	Oversold           int          `json:"oversold"`          // seats sold beyond the capacity of their section
-	LostAcknowledged   int          `json:"lost_acknowledged"` // lost confirmed sales, and holds that ended early
-	UnexplainedOrders  int          `json:"unexplained_orders"`
-	Joined             int          `json:"joined"` // number of queue entries
-	Admitted           int          `json:"admitted"`
-	QueueEntriesLost   int          `json:"places_lost"`
-	DrawVerified       bool         `json:"draw_verified"`
-	CapturedMinor      int64        `json:"captured_minor"`   // charged by the provider, minus refunds
-	SoldMinor          int64        `json:"sold_value_minor"` // total of all orders, minus refunds
-	PaymentDifferences int          `json:"payment_differences"`
-	OrdersPaidLate     int          `json:"orders_paid_late"` // orders paid by money that arrived after the hold had expired
-	Voided             int          `json:"voided"`           // payments that were cancelled or failed without taking money
-	Refunded           int          `json:"refunded"`
-	Checks             []auditCheck `json:"checks"`
+// Audit is the result of the audit.
+type Audit struct {
+	Capacity           int                    `json:"capacity"`
+	Sold               int                    `json:"sold"`
+	Held               int                    `json:"held"`
+	Paying             int                    `json:"paying"`
+	Free               int                    `json:"free"`
+	Blocked            int                    `json:"blocked"`
+	Orders             int                    `json:"orders"`
+	DoubleSells        int                    `json:"double_sells"`      // seats in two orders, or promised to two buyers
+	Oversold           int                    `json:"oversold"`          // seats sold beyond the capacity of their section
+	LostAcknowledged   int                    `json:"lost_acknowledged"` // lost confirmed sales, and holds that ended early
+	UnexplainedOrders  int                    `json:"unexplained_orders"`
+	Joined             int                    `json:"joined"` // number of queue entries
+	Admitted           int                    `json:"admitted"`
+	QueueEntriesLost   int                    `json:"places_lost"`
+	DrawVerified       bool                   `json:"draw_verified"`
+	CapturedMinor      int64                  `json:"captured_minor"`   // charged by the provider, minus refunds
+	SoldMinor          int64                  `json:"sold_value_minor"` // total of all orders, minus refunds
+	PaymentDifferences int                    `json:"payment_differences"`
+	OrdersPaidLate     int                    `json:"orders_paid_late"` // orders paid by money that arrived after the hold had expired
+	Voided             int                    `json:"voided"`           // payments that were cancelled or failed without taking money
+	Refunded           int                    `json:"refunded"`
+	Checks             []organizer.AuditCheck `json:"checks"`
 }
 
-type auditCheck struct {
-	Name   string `json:"name"`
-	OK     bool   `json:"ok"`
-	Detail string `json:"detail"`
+// Check adds a check, whose details are formatted as by fmt.Sprintf.
+func (r *Audit) Check(name string, ok bool, format string, args ...any) {
+	r.Checks = append(r.Checks, organizer.AuditCheck{Name: name, OK: ok, Detail: fmt.Sprintf(format, args...)})
 }
 
-func (r *auditReport) check(name string, ok bool, format string, args ...any) {
-	r.Checks = append(r.Checks, auditCheck{name, ok, fmt.Sprintf(format, args...)})
+// Failures lists the failed checks with their details. It is empty if all have passed.
+func (r *Audit) Failures() string {
+	var names []string
+	for _, c := range r.Checks {
+		if !c.OK {
+			names = append(names, c.Name+" ("+c.Detail+")")
+		}
+	}
+	return strings.Join(names, "; ")
+}
+
+func money(minor int64, currency holdfast.Currency) string {
+	return locale.English.Money(holdfast.Money{AmountMinor: minor, Currency: currency})
 }
 
 // auditSale runs all consistency checks on the evidence. It does no I/O, so tests can feed it corrupted evidence.
-func auditSale(e evidence) auditReport {
-	var r auditReport
+func auditSale(e evidence) Audit {
+	var r Audit
 	for _, date := range append([]evidence{e}, e.otherDates...) {
 		if len(e.otherDates) > 0 {
-			isOfOtherDate := func(s crowd.Sale) bool { return s.Order.Event() != date.event.ID }
+			isOfOtherDate := func(s Purchase) bool { return s.Order.Event() != date.event.ID }
 			date.confirmed = slices.DeleteFunc(slices.Clone(e.confirmed), isOfOtherDate)
 		}
 		r.add(auditSeats(date))
@@ -170,12 +188,13 @@ func auditSale(e evidence) auditReport {
 	r.checkQueueOutcomes(e)
 	r.checkQueue(e)
 	r.checkMoney(e)
+	r.Check("every buyer got an answer", e.answered == e.buyers, "%d of %d buyers were answered", e.answered, e.buyers)
 	return r
 }
 
 // auditSeats makes the checks that concern the seats of one date.
-func auditSeats(e evidence) auditReport {
-	r := auditReport{Capacity: e.event.Spec.Capacity(), Orders: len(e.orders)}
+func auditSeats(e evidence) Audit {
+	r := Audit{Capacity: e.event.Spec.Capacity(), Orders: len(e.orders)}
 	states := [holdfast.SeatStateCount]int{}
 	for seat, s := range e.seats {
 		if !e.event.Layout.IsExtra(holdfast.SeatIndex(seat)) {
@@ -199,7 +218,7 @@ func auditSeats(e evidence) auditReport {
 }
 
 // add adds the figures of one date. Each check keeps the details of the first date on which it fails, or else the first's.
-func (r *auditReport) add(date auditReport) {
+func (r *Audit) add(date Audit) {
 	r.Capacity += date.Capacity
 	r.Sold += date.Sold
 	r.Held += date.Held
@@ -218,7 +237,7 @@ func (r *auditReport) add(date auditReport) {
 	}
 }
 
-func (r *auditReport) checkDays(e evidence) {
+func (r *Audit) checkDays(e evidence) {
 	days := e.event.Spec.Days
 	sold := make([]int, len(days))
 	for _, o := range e.orders {
@@ -236,13 +255,13 @@ func (r *auditReport) checkDays(e evidence) {
 		oversold = oversold || day.Capacity > 0 && sold[i] > int(day.Capacity)
 		details = append(details, fmt.Sprintf("%s %d of %d", day.Name, sold[i], day.Capacity))
 	}
-	r.check("no day is oversold", !oversold, "%s", strings.Join(details, ", "))
+	r.Check("no day is oversold", !oversold, "%s", strings.Join(details, ", "))
 }
 
 // checkQueueOutcomes follows each queue entry that a buyer received to its end, and compares what the buyer was told
 // with the orders and with the shard's counts. The sum of these counts proves nothing, because the shard calls every
 // entry "waiting" that it has no record of.
-func (r *auditReport) checkQueueOutcomes(e evidence) {
+func (r *Audit) checkQueueOutcomes(e evidence) {
 	orders := map[holdfast.BuyerID]int{}
 	for _, o := range e.orders {
 		orders[o.Buyer]++
@@ -290,13 +309,13 @@ func (r *auditReport) checkQueueOutcomes(e evidence) {
 		count(holdfast.EntryLeft), left)
 	expect(count(holdfast.EntryWaiting)+recorded <= int(e.queue.Joined), "%d of %d entries wait, but %d had a turn",
 		count(holdfast.EntryWaiting), e.queue.Joined, recorded)
-	r.check("every queue entry has exactly one outcome", len(wrong) == 0,
+	r.Check("every queue entry has exactly one outcome", len(wrong) == 0,
 		"%d entries: %d bought, %d left after their turn, %d contradictions%s",
 		len(ended), len(orders), left, len(wrong), firstExample(wrong))
 }
 
 // checkQueue checks that no queue number was issued twice or lost, and verifies the draw.
-func (r *auditReport) checkQueue(e evidence) {
+func (r *Audit) checkQueue(e evidence) {
 	r.Joined = int(e.queue.Joined)
 	r.QueueEntriesLost = e.lostEntries
 	r.DrawVerified = e.drawError == nil
@@ -305,19 +324,19 @@ func (r *auditReport) checkQueue(e evidence) {
 	for _, s := range []holdfast.QueueEntryState{holdfast.EntryAdmitted, holdfast.EntryFinished, holdfast.EntrySessionExpired, holdfast.EntryOffered, holdfast.EntryLeft} {
 		r.Admitted += int(e.queue.Counts[s])
 	}
-	r.check("no queue number was issued twice", e.duplicateNumbers == 0 && e.queueNumbers <= r.Joined,
+	r.Check("no queue number was issued twice", e.duplicateNumbers == 0 && e.queueNumbers <= r.Joined,
 		"buyers received %d of %d numbers, %d of them twice", e.queueNumbers, r.Joined, e.duplicateNumbers)
-	r.check("no queue entry was lost", e.lostEntries == 0, "%d buyers were told that their queue entry does not exist",
+	r.Check("no queue entry was lost", e.lostEntries == 0, "%d buyers were told that their queue entry does not exist",
 		e.lostEntries)
 	why := "recomputed from its public record; visitors in the draw: " + fmt.Sprint(e.queue.DrawnEntries)
 	if e.drawError != nil {
 		why = e.drawError.Error()
 	}
-	r.check("the draw can be verified", r.DrawVerified, "%s", why)
+	r.Check("the draw can be verified", r.DrawVerified, "%s", why)
 }
 
 // checkMoney compares what the provider charged with the total of the orders.
-func (r *auditReport) checkMoney(e evidence) {
+func (r *Audit) checkMoney(e evidence) {
 	for _, o := range e.orders {
 		r.SoldMinor += o.Amount.AmountMinor - o.Ledger.Refunded - o.Ledger.Owed
 	}
@@ -339,10 +358,10 @@ func (r *auditReport) checkMoney(e evidence) {
 	if r.PaymentDifferences > 0 {
 		example = ", as: " + string(e.reconciliation.Differences[0].Kind)
 	}
-	r.check("money taken equals the value of seats sold", r.CapturedMinor == r.SoldMinor,
+	r.Check("money taken equals the value of seats sold", r.CapturedMinor == r.SoldMinor,
 		"the provider took %s, the orders total %s",
-		console.Minor(r.CapturedMinor, currency), console.Minor(r.SoldMinor, currency))
-	r.check(
+		money(r.CapturedMinor, currency), money(r.SoldMinor, currency))
+	r.Check(
 		"payments match the provider's records",
 		r.PaymentDifferences == 0 && e.reconciliation.PaymentsInProgress == 0,
 		"%d of %d payments differ, %d are in progress; %d were cancelled%s",
@@ -356,7 +375,7 @@ func (r *auditReport) checkMoney(e evidence) {
 
 // checkOwners looks for seats sold to two buyers, in both the cluster's orders and the confirmations that buyers
 // received.
-func (r *auditReport) checkOwners(e evidence) {
+func (r *Audit) checkOwners(e evidence) {
 	soldTwice := map[holdfast.SeatIndex]bool{}
 	owner := map[holdfast.SeatIndex]holdfast.BuyerID{}
 	claim := func(seat holdfast.SeatIndex, buyer holdfast.BuyerID) {
@@ -381,13 +400,13 @@ func (r *auditReport) checkOwners(e evidence) {
 		}
 	}
 	r.DoubleSells = len(soldTwice)
-	r.check("no seat was sold twice", r.DoubleSells == 0, "%d of %d sold seats have two buyers",
+	r.Check("no seat was sold twice", r.DoubleSells == 0, "%d of %d sold seats have two buyers",
 		r.DoubleSells, len(owner))
 }
 
 // checkConfirmedSales checks that the cluster has an order for every sale that was confirmed to a buyer, and that every
 // order belongs to a known buyer.
-func (r *auditReport) checkConfirmedSales(e evidence) {
+func (r *Audit) checkConfirmedSales(e evidence) {
 	orders := make(map[holdfast.OrderID]holdfast.Order, len(e.orders))
 	for _, o := range e.orders {
 		orders[o.ID] = o
@@ -412,17 +431,17 @@ func (r *auditReport) checkConfirmedSales(e evidence) {
 		}
 	}
 	r.LostAcknowledged = lost + len(e.holdViolations)
-	r.check("every confirmed sale exists", lost == 0, "%d of %d orders confirmed to buyers are missing or different",
+	r.Check("every confirmed sale exists", lost == 0, "%d of %d orders confirmed to buyers are missing or different",
 		lost, len(e.confirmed))
-	r.check("no hold ended early", len(e.holdViolations) == 0, "%d holds ended before their time%s",
+	r.Check("no hold ended early", len(e.holdViolations) == 0, "%d holds ended before their time%s",
 		len(e.holdViolations), firstExample(e.holdViolations))
-	r.check("every order belongs to a known buyer", r.UnexplainedOrders == 0,
+	r.Check("every order belongs to a known buyer", r.UnexplainedOrders == 0,
 		"%d of %d orders are unexplained; %d buyers left without waiting for the answer",
 		r.UnexplainedOrders, len(e.orders), len(e.unconfirmed))
 	currency := e.event.Spec.Currency
-	r.check("order totals match what buyers were told", toldMinor == ordersMinor,
+	r.Check("order totals match what buyers were told", toldMinor == ordersMinor,
 		"buyers were told %s, their orders total %s",
-		console.Minor(toldMinor, currency), console.Minor(ordersMinor, currency))
+		money(toldMinor, currency), money(ordersMinor, currency))
 }
 
 func firstExample(all []string) string {
@@ -437,7 +456,7 @@ func sameSeats(a, b []holdfast.SeatIndex) bool {
 }
 
 // checkSections compares the sales of each section with its capacity and with the cluster's counters.
-func (r *auditReport) checkSections(e evidence) {
+func (r *Audit) checkSections(e evidence) {
 	sold := make([]int, len(e.event.Spec.Sections))
 	outsideLayout := 0
 	for _, o := range e.orders {
@@ -462,12 +481,12 @@ func (r *auditReport) checkSections(e evidence) {
 		}
 	}
 	r.Oversold += outsideLayout
-	r.check("no section is oversold", r.Oversold == 0, "%d seats sold beyond the capacity", r.Oversold)
-	r.check("the section counters are correct", wrong == 0, "%d of %d sections have wrong counters", wrong, len(sold))
+	r.Check("no section is oversold", r.Oversold == 0, "%d seats sold beyond the capacity", r.Oversold)
+	r.Check("the section counters are correct", wrong == 0, "%d of %d sections have wrong counters", wrong, len(sold))
 }
 
 // checkSeatMap compares the state of every seat with the orders and the counters.
-func (r *auditReport) checkSeatMap(e evidence) {
+func (r *Audit) checkSeatMap(e evidence) {
 	differ := 0
 	sold := 0
 	for _, o := range e.orders {
@@ -480,7 +499,7 @@ func (r *auditReport) checkSeatMap(e evidence) {
 			}
 		}
 	}
-	r.check("the seat map matches the orders", differ == 0 && r.Sold == sold,
+	r.Check("the seat map matches the orders", differ == 0 && r.Sold == sold,
 		"%d seats sold on the map, %d in orders, %d differ", r.Sold, sold, differ)
 	sum := r.Free + r.Held + r.Paying + r.Sold + r.Blocked
 	total := organizer.CountsOf(e.event.Total)
@@ -493,11 +512,11 @@ func (r *auditReport) checkSeatMap(e evidence) {
 			Sold:     r.Sold,
 			Blocked:  r.Blocked,
 		}
-	r.check("seats by state add up to the capacity", addsUp,
+	r.Check("seats by state add up to the capacity", addsUp,
 		"free %d + held %d + paying %d + sold %d + blocked %d = %d of %d",
 		r.Free, r.Held, r.Paying, r.Sold, r.Blocked, sum, r.Capacity)
-	r.check("abandoned seats are back on sale", r.Held+r.Paying == 0,
+	r.Check("abandoned seats are back on sale", r.Held+r.Paying == 0,
 		"%d seats held and %d in payment after all buyers have left", r.Held, r.Paying)
-	r.check("blocked seats stayed blocked", r.Blocked == e.blocked, "%d blocked, %d were taken off sale",
+	r.Check("blocked seats stayed blocked", r.Blocked == e.blocked, "%d blocked, %d were taken off sale",
 		r.Blocked, e.blocked)
 }

@@ -1,4 +1,4 @@
-package demo
+package rehearsal
 
 import (
 	"errors"
@@ -12,7 +12,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/eventfile"
-	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
@@ -25,11 +25,11 @@ func saleEvidence(t *testing.T) evidence {
 	t.Helper()
 	cluster := testcluster.New(t, testcluster.Config{})
 	c := cluster.Client()
-	club, err := os.ReadFile("../../holdfast/testdata/club.yaml")
+	club, err := os.ReadFile("../../../cmd/holdfast/testdata/club.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	parsed, err := eventfile.Parse("../../holdfast/testdata/club.yaml", club)
+	parsed, err := eventfile.Parse("../../../cmd/holdfast/testdata/club.yaml", club)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +47,7 @@ func saleEvidence(t *testing.T) evidence {
 		if err != nil {
 			t.Fatal(err)
 		}
-		e.visits = append(e.visits, crowd.Visit{Buyer: buyer, Number: holdfast.QueueNumber(n), Admitted: true,
+		e.visits = append(e.visits, Visit{Buyer: buyer, Number: holdfast.QueueNumber(n), Admitted: true,
 			Bought: n%3 != 2, Left: n == 2})
 		if n%3 == 2 {
 			continue // every third buyer abandons the hold
@@ -61,7 +61,7 @@ func saleEvidence(t *testing.T) evidence {
 		if err != nil {
 			t.Fatal(err)
 		}
-		e.confirmed = append(e.confirmed, crowd.Sale{Order: o.ID, Buyer: buyer, Seats: h.Seats, Amount: h.Amount})
+		e.confirmed = append(e.confirmed, Purchase{Order: o.ID, Buyer: buyer, Seats: h.Seats, Amount: h.Amount})
 		e.payments = append(e.payments, holdfast.Payment{
 			Hold:   h.ID,
 			State:  holdfast.PaymentCaptured,
@@ -139,7 +139,8 @@ func TestAuditDetectsEachError(t *testing.T) {
 		{"a unit is missing", func(e *evidence) { e.seats = e.seats[:len(e.seats)-1] }, "seats by state add up to the capacity"},
 		{"a hold did not expire", func(e *evidence) { e.seats[slices.Index(e.seats, holdfast.Free)] = holdfast.Held }, "abandoned seats are back on sale"},
 		{"a visit never ended", func(e *evidence) { e.visits = e.visits[:11] }, oneOutcome},
-		{"a visit ended twice", func(e *evidence) { e.visits = append(e.visits, crowd.Visit{Number: 5}) }, oneOutcome},
+		{"a buyer was dropped", func(e *evidence) { e.buyers++ }, "every buyer got an answer"},
+		{"a visit ended twice", func(e *evidence) { e.visits = append(e.visits, Visit{Number: 5}) }, oneOutcome},
 		{"an entry has two orders", func(e *evidence) { e.orders = append(e.orders, e.orders[0]) }, oneOutcome},
 		{"an entry bought without an order", func(e *evidence) { e.visits[5].Bought = true }, oneOutcome},
 		{"an entry left and bought", func(e *evidence) {
@@ -174,70 +175,11 @@ func TestAuditDetectsEachError(t *testing.T) {
 		}
 		c.plant(&e)
 		v := auditSale(e)
-		at := slices.IndexFunc(v.Checks, func(k auditCheck) bool { return k.Name == c.check })
+		at := slices.IndexFunc(v.Checks, func(k organizer.AuditCheck) bool { return k.Name == c.check })
 		if at < 0 || v.Checks[at].OK {
 			t.Errorf("%s: the check %q did not fail", c.fault, c.check)
 		}
 		seenToFail[c.check] = true
-	}
-
-	for check, plant := range map[string]func(*MinuteReport){
-		"":                                 func(*MinuteReport) {},
-		"every buyer got an answer":        func(r *MinuteReport) { r.BuyersAnswered-- },
-		"all replicas have the same state": func(r *MinuteReport) { r.StateHashEqual = false },
-		WriteGapCheckName:                  func(r *MinuteReport) { r.Faults[0].WriteGapMs = writeGapMax.Milliseconds() + 1 },
-		"the event sold out":               func(r *MinuteReport) { r.Sold-- },
-		"no hold expired under the provider's rate limit": func(r *MinuteReport) { r.HoldsExpiredPaying++ },
-		"product_cpu_ms_per_order has not grown":          func(r *MinuteReport) { r.CPUPerOrderMs *= 2 },
-		"the crawler opened every event":                  func(r *MinuteReport) { r.Crawler = &crawlReport{Events: 3, Pages: 2} },
-		"the company sells as fast as an empty site":      func(r *MinuteReport) { r.OrdersPerS = 89 },
-	} {
-		r := MinuteReport{ProviderLimit: 100, CPUPerBuyerMs: 1, CPUPerOrderMs: 1}
-		r.Buyers = 20
-		r.BuyersAnswered = 20
-		r.Capacity = 10
-		r.Sold = 10
-		r.StateHashEqual = true
-		r.Faults = []faultReport{{WriteGapMs: 500}}
-		r.OrdersPerS = 100
-		r.Crawler = &crawlReport{Events: 3, Pages: 3}
-		before := r
-		plant(&r)
-		r.checkRun()
-		r.checkSale(false)
-		r.compare(&before, 1.3)
-		r.compareWithEmpty(&before, 0.9)
-		for _, c := range r.Checks {
-			if c.OK == (c.Name == check) {
-				t.Errorf("with an error planted for %q: %+v", check, c)
-			} else if !c.OK {
-				seenToFail[check] = true
-			}
-		}
-	}
-
-	for want, spoil := range map[string]func(*doorReport){
-		"":                                func(*doorReport) {},
-		"every guest entered once":        func(r *doorReport) { r.Inside++ },
-		"no ticket entered twice":         func(r *doorReport) { r.SecondTriesRefused-- },
-		"a refunded ticket did not enter": func(r *doorReport) { r.RefundedRefused = false },
-	} {
-		var report demoReport
-		door := doorReport{
-			Guests:             9,
-			Admitted:           9,
-			Inside:             9,
-			SecondTries:        2,
-			SecondTriesRefused: 2,
-			RefundedRefused:    true,
-		}
-		spoil(&door)
-		report.checkDoor(&door)
-		if got, _, _ := strings.Cut(report.failedChecks(), " ("); got != want {
-			t.Errorf("the audit finds %q, want %q", got, want)
-		} else if want != "" {
-			seenToFail[want] = true
-		}
 	}
 
 	// Some checks run only under conditions, so they are counted in the source, not in a report.
@@ -247,7 +189,7 @@ func TestAuditDetectsEachError(t *testing.T) {
 		if source, err := os.ReadFile(name); err != nil {
 			t.Fatal(err)
 		} else if !strings.HasSuffix(name, "_test.go") {
-			calls = append(calls, regexp.MustCompile(`\.check\([^,]+`).FindAllString(string(source), -1)...)
+			calls = append(calls, regexp.MustCompile(`\.Check\([^,]+`).FindAllString(string(source), -1)...)
 		}
 	}
 	if len(calls) != len(seenToFail) {

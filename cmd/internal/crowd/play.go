@@ -1,0 +1,129 @@
+package crowd
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
+)
+
+// This file sends one machine's buyers, in step with the director of the sale.
+
+const (
+	// progressInterval is how often the crowd talks to the director, and phaseInterval how often while it waits for it.
+	progressInterval = 500 * time.Millisecond
+	phaseInterval    = 50 * time.Millisecond
+)
+
+// Play sends the buyers, and hands their results to the site that the crowd has joined. It calls show, which may be nil,
+// twice a second. It stops the buyers as soon as the site has ended the rehearsal. Call it once.
+func (crowd *Crowd) Play(ctx context.Context, site rehearsal.Site, show func(rehearsal.Progress)) error {
+	ctx, stop := context.WithCancelCause(ctx)
+	p := player{Crowd: crowd, site: site, stop: stop}
+	p.stage.Store(uint32(rehearsal.Joined))
+	following, stopFollowing := context.WithCancel(ctx)
+	var background sync.WaitGroup
+	defer stop(nil)
+	defer background.Wait()
+	defer stopFollowing()
+	background.Go(func() { p.follow(following, show) })
+
+	plan := &crowd.brief.Plan
+	early := crowd.brief.Visitors * rehearsal.EarlyPercent / 100
+	p.await(ctx, rehearsal.Prequeue)
+	var strain strainMeter
+	background.Go(func() { strain.run(following) })
+	crowd.arrive(ctx, early, plan.Prequeue)
+	p.stage.Store(uint32(rehearsal.EarlyArrived))
+	p.await(ctx, rehearsal.Selling)
+	crowd.openedAt.Store(int64(time.Since(epoch)))
+	crowd.arrive(ctx, crowd.brief.Visitors-early, plan.Window)
+	p.stage.Store(uint32(rehearsal.AllArrived))
+	crowd.wait(ctx)
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+
+	stopFollowing()
+	background.Wait()
+	return p.deliver(ctx, strain.verdict())
+}
+
+// player is the state of Play.
+type player struct {
+	*Crowd
+	site  rehearsal.Site
+	stop  context.CancelCauseFunc
+	stage atomic.Uint32 // a rehearsal.Stage
+}
+
+// ask tells the site how far this machine is. It stops the crowd if the site does not answer.
+func (p *player) ask(ctx context.Context) (_ rehearsal.Progress, ok bool) {
+	request := rehearsal.ProgressRequest{Machine: p.brief.Machine, Stage: rehearsal.Stage(p.stage.Load())}
+	progress, err := p.site.Progress(ctx, request)
+	if err != nil && ctx.Err() == nil {
+		p.stop(err)
+	}
+	return progress, err == nil
+}
+
+// await waits until the sale has reached a phase, or ctx ends.
+func (p *player) await(ctx context.Context, phase rehearsal.Phase) {
+	for {
+		if progress, ok := p.ask(ctx); !ok || progress.Phase >= phase || !timing.Sleep(ctx, phaseInterval) {
+			return
+		}
+	}
+}
+
+// follow keeps in touch with the site until ctx ends. When the waiting room has closed, all who wait look at it at once.
+func (p *player) follow(ctx context.Context, show func(rehearsal.Progress)) {
+	for closed := false; timing.Sleep(ctx, progressInterval); {
+		progress, ok := p.ask(ctx)
+		if ok && show != nil {
+			show(progress)
+		}
+		if progress.Phase == rehearsal.Closed && !closed {
+			closed = true
+			p.reload()
+		}
+	}
+}
+
+func (p *player) deliver(ctx context.Context, strain string) error {
+	record := p.Record()
+	results := organizer.CrowdResults{
+		TurnedAway:  record.JoinsRefused(),
+		Wait:        percentilesOf(record.Waits),
+		Join:        percentilesOf(record.Joins),
+		Hold:        percentilesOf(record.Holds),
+		Checkout:    percentilesOf(record.Checkouts),
+		Polls:       p.Live.Polls.Load(),
+		PollsCached: p.Live.PollsCached.Load(),
+		Strain:      strain,
+	}
+	results.Answered, results.Dropped = record.Answered()
+	if p.outOfConnections.Load() {
+		results.Strain = "it ran out of open files or ports"
+	}
+	parts := record.Parts()
+	for i, part := range parts {
+		delivery := rehearsal.Delivery{Machine: p.brief.Machine, Part: i, Told: part}
+		if i == len(parts)-1 {
+			delivery.Results = &results
+		}
+		if _, err := p.site.Deliver(ctx, delivery); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func percentilesOf(l Latencies) (p organizer.Percentiles) {
+	p.P50Ms, p.P99Ms = l.Percentiles()
+	return p
+}

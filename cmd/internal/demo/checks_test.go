@@ -1,0 +1,86 @@
+package demo
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// Package rehearsal tests the checks of the audit. These are the ones that the demo and the benchmark add.
+func TestEachCheckCanFail(t *testing.T) {
+	seenToFail := map[string]bool{}
+	for check, plant := range map[string]func(*MinuteReport){
+		"":                                 func(*MinuteReport) {},
+		"all replicas have the same state": func(r *MinuteReport) { r.StateHashEqual = false },
+		WriteGapCheckName:                  func(r *MinuteReport) { r.Faults[0].WriteGapMs = writeGapMax.Milliseconds() + 1 },
+		"the event sold out":               func(r *MinuteReport) { r.Sold-- },
+		"no hold expired under the provider's rate limit": func(r *MinuteReport) { r.HoldsExpiredPaying++ },
+		"product_cpu_ms_per_order has not grown":          func(r *MinuteReport) { r.CPUPerOrderMs *= 2 },
+		"the crawler opened every event":                  func(r *MinuteReport) { r.Crawler = &crawlReport{Events: 3, Pages: 2} },
+		"the company sells as fast as an empty site":      func(r *MinuteReport) { r.OrdersPerS = 89 },
+	} {
+		r := MinuteReport{ProviderLimit: 100, CPUPerBuyerMs: 1, CPUPerOrderMs: 1}
+		r.Buyers = 20
+		r.BuyersAnswered = 20
+		r.Capacity = 10
+		r.Sold = 10
+		r.StateHashEqual = true
+		r.Faults = []faultReport{{WriteGapMs: 500}}
+		r.OrdersPerS = 100
+		r.Crawler = &crawlReport{Events: 3, Pages: 3}
+		before := r
+		plant(&r)
+		r.checkRun()
+		r.checkSale(false)
+		r.compare(&before, 1.3)
+		r.compareWithEmpty(&before, 0.9)
+		for _, c := range r.Checks {
+			if c.OK == (c.Name == check) {
+				t.Errorf("with an error planted for %q: %+v", check, c)
+			} else if !c.OK {
+				seenToFail[check] = true
+			}
+		}
+	}
+
+	for want, spoil := range map[string]func(*doorReport){
+		"":                                func(*doorReport) {},
+		"every guest entered once":        func(r *doorReport) { r.Inside++ },
+		"no ticket entered twice":         func(r *doorReport) { r.SecondTriesRefused-- },
+		"a refunded ticket did not enter": func(r *doorReport) { r.RefundedRefused = false },
+	} {
+		var report demoReport
+		door := doorReport{
+			Guests:             9,
+			Admitted:           9,
+			Inside:             9,
+			SecondTries:        2,
+			SecondTriesRefused: 2,
+			RefundedRefused:    true,
+		}
+		spoil(&door)
+		report.checkDoor(&door)
+		if got, _, _ := strings.Cut(report.Failures(), " ("); got != want {
+			t.Errorf("the audit finds %q, want %q", got, want)
+		} else if want != "" {
+			seenToFail[want] = true
+		}
+	}
+
+	// Some checks run only under conditions, so they are counted in the source, not in a report.
+	var calls []string
+	files, _ := filepath.Glob("*.go")
+	for _, name := range files {
+		if source, err := os.ReadFile(name); err != nil {
+			t.Fatal(err)
+		} else if !strings.HasSuffix(name, "_test.go") {
+			calls = append(calls, regexp.MustCompile(`\.Check\([^,]+`).FindAllString(string(source), -1)...)
+		}
+	}
+	if len(calls) != len(seenToFail) {
+		t.Errorf("%d of %d checks were seen to fail; plant an error for each of:\n%s", len(seenToFail), len(calls),
+			strings.Join(calls, "\n"))
+	}
+}

@@ -1,0 +1,97 @@
+package rehearsal
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/eventexample"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+)
+
+// One more copy has no waiting room, so that the test can buy without a queue token.
+func TestACopyIsHiddenSendsNoMailAndLeavesNothingBehind(t *testing.T) {
+	examples := map[string][]byte{"arena": eventexample.Arena, "festival": eventexample.Festival, "tour": eventexample.Tour}
+	for name, example := range examples {
+		t.Run(name, func(t *testing.T) {
+			ctx := t.Context()
+			cluster := testcluster.New(t, testcluster.Config{})
+			c := cluster.Client()
+			file, err := eventfile.ParseIn(eventexample.Files, "event.yaml", example)
+			must(t, err)
+			var original view.Event
+			for _, spec := range file.Events() {
+				applied, err := eventplan.Put(ctx, c, spec)
+				must(t, err)
+				original, err = c.Event(ctx, applied.EventRef)
+				must(t, err)
+			}
+			copies, err := MakeCopy(ctx, c, &original, "key", "acct_test", &Plan{Prequeue: time.Second})
+			must(t, err)
+			must(t, DrawAndOpen(ctx, c, copies))
+			if len(copies) != len(file.Events()) {
+				t.Errorf("%d of %d dates were copied", len(copies), len(file.Events()))
+			}
+
+			spec := copyOf(&original.Spec, CopyName("other"), "", "acct_test", 0)
+			spec.Queue = eventspec.QueueRules{}
+			sold := cluster.LoadEvent(spec)
+			for n := range byte(3) {
+				var seats client.IndexSelections
+				if spec.HasSeats() {
+					seats.AddBest(2, holdfast.AnySection, holdfast.AnyTier, true)
+				} else {
+					seats.AddGeneral(2, 0)
+				}
+				hold, err := c.Hold(ctx, client.HoldRequest{Event: sold, Buyer: holdfast.BuyerID{n + 1}, ByIndex: seats})
+				must(t, err)
+				if n > 0 {
+					_, err = c.Sell(ctx, client.SellRequest{Event: sold, Hold: hold.ID, SaleKind: holdfast.SoldForCash,
+						Amount: hold.Total(), MailHash: holdfast.MailHash{n}})
+					must(t, err)
+				}
+			}
+			for effect, err := range conn.Of(c).Effects(ctx, sold.Shard) {
+				t.Errorf("the copy has caused %+v, %v", effect, err)
+			}
+			listed, err := c.FindEvents(ctx, holdfast.EventFilter{Organization: spec.Organization})
+			must(t, err)
+			for _, e := range listed {
+				if e.Published {
+					t.Errorf("the programme would show %s", e.Name)
+				}
+			}
+
+			must(t, RemoveCopies(ctx, c))
+			must(t, RemoveCopies(ctx, c))
+			for _, e := range listed {
+				if _, err := c.Event(ctx, e.EventRef); !errors.Is(err, holdfast.NotFound) {
+					t.Errorf("%s is still there: %v", e.Name, err)
+				}
+				cluster.Machine(e.Shard, func(m *fsm.Machine) {
+					if broken := m.Check(); len(broken) > 0 {
+						t.Error(broken)
+					}
+				})
+			}
+			if after, err := c.Event(ctx, original.EventRef); err != nil || after.Version != original.Version {
+				t.Errorf("the original has version %d: %v", after.Version, err)
+			}
+		})
+	}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

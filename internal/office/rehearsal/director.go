@@ -1,0 +1,350 @@
+package rehearsal
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+// Config describes a sale for a Director.
+type Config struct {
+	Client *client.Client
+	// Dates are the events to sell. The first has the waiting room, which must be open, and all have its hall.
+	Dates   []view.Event
+	Plan    Plan
+	Blocked int // seats that were taken off sale
+	// Reconcile compares an event's payments with the provider's records.
+	Reconcile func(context.Context, holdfast.EventRef) (settlement.Report, error)
+	// Original is the waiting room of the real event, if the dates are copies. The report gives advice about it.
+	Original *Original
+
+	// Run calls these at the steps that they name. Each may be nil, and an error ends the run.
+	BeforeOpening, AfterOpening, WhenMostlySold, AfterCrowd, BeforeAudit func(context.Context) error
+}
+
+// A Director opens a sale when its crowd is ready, watches it, and audits it. It is safe for concurrent use.
+type Director struct {
+	cfg Config
+
+	mu       sync.Mutex
+	progress Progress
+	machines []*machine
+	told     Told
+	results  organizer.CrowdResults
+
+	changed chan struct{} // wakes Run when a machine has reached a stage; capacity 1
+	watch   watch         // only Run uses it
+}
+
+// machine is what a director knows of one machine of the crowd.
+type machine struct {
+	name    string
+	stage   Stage
+	heardAt time.Time
+	parts   int // of its results that have arrived
+}
+
+// NewDirector returns a director, which does nothing before Run.
+func NewDirector(cfg Config) *Director {
+	return &Director{cfg: cfg, progress: Progress{Phase: Gathering}, changed: make(chan struct{}, 1)}
+}
+
+func (d *Director) room() *view.Event { return &d.cfg.Dates[0] }
+
+// Result is the result of a sale.
+type Result struct {
+	Report organizer.RehearsalReport
+	Audit  Audit
+	Orders []holdfast.Order // of the first date
+}
+
+const (
+	pollInterval = 250 * time.Millisecond
+	// gatherTimeMax is how long the first machine waits for the others.
+	gatherTimeMax = 5 * time.Minute
+	// cacheTime is how long frontends and a CDN need to show a change of the waiting room.
+	cacheTime = 2 * time.Second
+	// settleTimeMax is how long payments may need beyond the end of the last hold. Captures wait for the provider's limit.
+	settleTimeMax = 3 * time.Minute
+)
+
+// Run directs the sale until it is audited. It fails if a machine of the crowd falls silent. Call it once.
+func (d *Director) Run(ctx context.Context) (none Result, _ error) {
+	gathering, cancel := context.WithTimeoutCause(ctx, gatherTimeMax, errors.New("not all machines of the crowd have joined"))
+	defer cancel()
+	if err := d.await(gathering, Joined, nil); err != nil {
+		return none, err
+	}
+	d.setPhase(Prequeue)
+	if err := d.await(ctx, EarlyArrived, nil); err != nil {
+		return none, err
+	}
+	if err := d.open(ctx); err != nil {
+		return none, err
+	}
+	if err := d.await(ctx, Delivered, d.observe); err != nil {
+		return none, err
+	}
+	if err := callHook(ctx, d.cfg.AfterCrowd); err != nil {
+		return none, err
+	}
+	if err := d.awaitSettlement(ctx); err != nil {
+		return none, err
+	}
+	if err := callHook(ctx, d.cfg.BeforeAudit); err != nil {
+		return none, err
+	}
+
+	found, err := d.collectEvidence(ctx, &d.told)
+	if err != nil {
+		return none, err
+	}
+	found.buyers = d.cfg.Plan.Visitors
+	found.answered = d.results.Answered
+	audit := auditSale(found)
+	return Result{Report: d.report(&audit), Audit: audit, Orders: found.orders}, nil
+}
+
+func callHook(ctx context.Context, hook func(context.Context) error) error {
+	if hook == nil {
+		return nil
+	}
+	return hook(ctx)
+}
+
+// await waits until all machines have reached a stage. It calls meanwhile, which may be nil, at each poll.
+func (d *Director) await(ctx context.Context, stage Stage, meanwhile func(context.Context) error) error {
+	began := time.Now()
+	for !d.allReached(stage) {
+		if err := cmp.Or(d.checkSilence(began), callHook(ctx, meanwhile)); err != nil {
+			return err
+		}
+		select {
+		case <-d.changed:
+		case <-time.After(pollInterval):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	return nil
+}
+
+func (d *Director) allReached(stage Stage) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	isBehind := func(m *machine) bool { return m.stage < stage }
+	return len(d.machines) == d.cfg.Plan.Machines && !slices.ContainsFunc(d.machines, isBehind)
+}
+
+func (d *Director) checkSilence(waitingSince time.Time) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if len(d.machines) == 0 && time.Since(waitingSince) > SilenceMax {
+		return errors.New("no crowd has come")
+	}
+	for i, m := range d.machines {
+		if m.stage < Delivered && time.Since(m.heardAt) > SilenceMax {
+			return fmt.Errorf("machine %d of the crowd has not been heard of for %v", i+1, SilenceMax)
+		}
+	}
+	return nil
+}
+
+func (d *Director) setPhase(phase Phase) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.progress.Phase = phase
+}
+
+func (d *Director) open(ctx context.Context) error {
+	if err := callHook(ctx, d.cfg.BeforeOpening); err != nil {
+		return err
+	}
+	if err := DrawAndOpen(ctx, d.cfg.Client, d.cfg.Dates); err != nil {
+		return err
+	}
+	d.watch.openedAt = time.Now()
+	defer d.setPhase(Selling)
+	return callHook(ctx, d.cfg.AfterOpening)
+}
+
+// DrawAndOpen makes the draw of the first date's waiting room, and opens the sale of every date.
+func DrawAndOpen(ctx context.Context, c *client.Client, dates []view.Event) error {
+	if err := conn.Of(c).Send(ctx, dates[0].EventRef, &command.Draw{}); err != nil {
+		return err
+	}
+	for _, date := range dates {
+		if err := conn.Of(c).Send(ctx, date.EventRef, &command.SetSale{State: holdfast.SaleOpen}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ReadTotals reads the first date, with the totals of all.
+func ReadTotals(ctx context.Context, c *client.Client, dates []view.Event, opts ...client.ReadOption) (view.Event, error) {
+	e, err := c.Event(ctx, dates[0].EventRef, opts...)
+	for i := 1; err == nil && i < len(dates); i++ {
+		var date view.Event
+		date, err = c.Event(ctx, dates[i].EventRef, opts...)
+		e.Total.Free += date.Total.Free
+		e.Total.Held += date.Total.Held
+		e.Total.Paying += date.Total.Paying
+		e.Total.Sold += date.Total.Sold
+		e.Orders += date.Orders
+	}
+	return e, err
+}
+
+// awaitSettlement waits until no seat is held and no payment work is pending. Abandoned holds expire by themselves.
+func (d *Director) awaitSettlement(ctx context.Context) error {
+	payWindow := time.Duration(d.room().Spec.HoldRules.PayWindowMs) * time.Millisecond
+	ctx, cancel := context.WithTimeout(ctx, payWindow+holdfast.PaymentGracePeriod+settleTimeMax)
+	defer cancel()
+	for {
+		e, err := ReadTotals(ctx, d.cfg.Client, d.cfg.Dates)
+		if err != nil {
+			return err
+		}
+		pending, err := d.PendingPayments(ctx)
+		if err != nil {
+			return err
+		}
+		if e.Total.Held+e.Total.Paying == 0 && pending == 0 {
+			return nil
+		}
+		if !timing.Sleep(ctx, pollInterval) {
+			return fmt.Errorf("%d seats are still held, %d in payment, and %d payment effects pending: %w",
+				e.Total.Held, e.Total.Paying, pending, ctx.Err())
+		}
+	}
+}
+
+// PendingPayments counts the sale's pending effects, except for emails and webhooks, which do not affect the audit.
+func (d *Director) PendingPayments(ctx context.Context) (pending int, err error) {
+	for effect, err := range conn.Of(d.cfg.Client).Effects(ctx, d.room().Shard) {
+		if err != nil {
+			return 0, err
+		}
+		isOfSale := slices.ContainsFunc(d.cfg.Dates, func(date view.Event) bool { return date.ID == effect.Event.ID })
+		if isOfSale && effect.Kind != holdfast.EffectReceipt && effect.Kind != holdfast.EffectNotify {
+			pending++
+		}
+	}
+	return pending, nil
+}
+
+// Join implements Site.
+func (d *Director) Join(_ context.Context, in JoinRequest) (Brief, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	plan := d.cfg.Plan
+	i := slices.IndexFunc(d.machines, func(m *machine) bool { return m.name == in.Name })
+	if i < 0 && len(d.machines) == plan.Machines {
+		return Brief{}, apierror.Invalid("machines", "the crowd has its %d machines already", plan.Machines)
+	}
+	if i < 0 {
+		i = len(d.machines)
+		d.machines = append(d.machines, &machine{name: in.Name})
+		d.progress.Machines++
+	}
+	d.hear(d.machines[i], Joined)
+
+	brief := Brief{Plan: plan, Machine: i, Spec: d.room().Spec.Append(nil), FullPrices: d.room().FullPrices}
+	brief.VisitorsBefore = plan.Visitors * i / plan.Machines
+	brief.Visitors = plan.Visitors*(i+1)/plan.Machines - brief.VisitorsBefore
+	if len(d.cfg.Dates) > 1 {
+		for _, date := range d.cfg.Dates {
+			brief.Dates = append(brief.Dates, date.Name)
+		}
+	}
+	return brief, nil
+}
+
+// hear notes a word from a machine. The caller must hold d.mu.
+func (d *Director) hear(m *machine, stage Stage) {
+	m.heardAt = time.Now()
+	if stage <= m.stage {
+		return
+	}
+	m.stage = stage
+	select {
+	case d.changed <- struct{}{}:
+	default:
+	}
+}
+
+var errNoMachine = apierror.Invalid("machine", "no such machine has joined")
+
+// Progress implements Site.
+func (d *Director) Progress(_ context.Context, in ProgressRequest) (Progress, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if in.Machine < 0 || in.Machine >= len(d.machines) {
+		return Progress{}, errNoMachine
+	}
+	d.hear(d.machines[in.Machine], min(in.Stage, AllArrived))
+	return d.progress, nil
+}
+
+// Deliver implements Site.
+func (d *Director) Deliver(_ context.Context, in Delivery) (Progress, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if in.Machine < 0 || in.Machine >= len(d.machines) {
+		return Progress{}, errNoMachine
+	}
+	m := d.machines[in.Machine]
+	visitors := d.cfg.Plan.Visitors
+	switch {
+	case in.Part < m.parts: // a repeat
+		return d.progress, nil
+	case in.Part > m.parts, m.stage == Delivered:
+		return Progress{}, apierror.Invalid("part", "part %d of the results is not the next", in.Part)
+	case in.Told.longest() > itemsPerPart, m.parts > visitors/d.cfg.Plan.Machines/itemsPerPart+1:
+		return Progress{}, apierror.Invalid("told", "these are the results of more than %d visitors", visitors)
+	}
+
+	m.parts++
+	d.told.add(in.Told)
+	d.hear(m, AllArrived)
+	if in.Results != nil {
+		addResults(&d.results, in.Results)
+		d.hear(m, Delivered)
+	}
+	return d.progress, nil
+}
+
+// strainBytesMax limits the words of a machine that go into the report.
+const strainBytesMax = 200
+
+func addResults(sum, part *organizer.CrowdResults) {
+	sum.Answered += part.Answered
+	sum.Dropped += part.Dropped
+	sum.TurnedAway += part.TurnedAway
+	sum.Wait = higher(sum.Wait, part.Wait)
+	sum.Join = higher(sum.Join, part.Join)
+	sum.Hold = higher(sum.Hold, part.Hold)
+	sum.Checkout = higher(sum.Checkout, part.Checkout)
+	sum.Polls += part.Polls
+	sum.PollsCached += part.PollsCached
+	sum.Strain = cmp.Or(sum.Strain, part.Strain[:min(len(part.Strain), strainBytesMax)])
+}
+
+func higher(a, b organizer.Percentiles) organizer.Percentiles {
+	return organizer.Percentiles{P50Ms: max(a.P50Ms, b.P50Ms), P99Ms: max(a.P99Ms, b.P99Ms)}
+}

@@ -1,0 +1,191 @@
+package rehearsal
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+)
+
+// This file has what the machines of a crowd and the director say to each other.
+
+// Site is the director as a machine of the crowd sees it: a *Director, or a *Remote over HTTP. Each call can be repeated.
+type Site interface {
+	// Join gives a machine its part of the crowd.
+	Join(context.Context, JoinRequest) (Brief, error)
+	// Progress says how far a machine is, and returns how far the sale is. A machine must call it at least every
+	// SilenceMax.
+	Progress(context.Context, ProgressRequest) (Progress, error)
+	// Deliver hands over a part of a machine's results.
+	Deliver(context.Context, Delivery) (Progress, error)
+}
+
+// SilenceMax is how long a director waits for a word from a machine before it gives the rehearsal up.
+const SilenceMax = 30 * time.Second
+
+// Plan describes a sale.
+type Plan struct {
+	Visitors, Machines int
+	// The first EarlyPercent of the visitors arrive within Prequeue, before the draw, and the others within Window after it.
+	Prequeue, Window time.Duration
+	// Unless SellAll is set, the waiting room closes when all have arrived, and either 95 % of the seats are sold or the sale
+	// has lasted SaleTime. 0 means no limit.
+	SellAll  bool
+	SaleTime time.Duration
+
+	ProviderLimit uint32 // requests a second; only for the report
+	WishPercent   int
+	LoseLeader    bool // the crowd imitates the loss of a leader
+	Seed          uint64
+}
+
+// EarlyPercent is the percentage of visitors who join the queue before the draw.
+const EarlyPercent = 40
+
+// SetArrivalTime divides the time in which visitors arrive into Prequeue and Window, so that they come at one rate.
+func (p *Plan) SetArrivalTime(d time.Duration) {
+	p.Prequeue = d * EarlyPercent / 100
+	p.Window = d - p.Prequeue
+}
+
+// JoinRequest asks for a part of the crowd.
+type JoinRequest struct {
+	Name string // random, so that a repeat gets the same part
+}
+
+// Brief is a machine's part of the crowd.
+type Brief struct {
+	Plan    Plan
+	Machine int // from 0
+	// The machine has this many visitors, whose numbers follow VisitorsBefore.
+	Visitors, VisitorsBefore int
+
+	Spec       []byte   // of the date that has the waiting room, encoded
+	FullPrices []int64  // see view.Event
+	Dates      []string // all that share the waiting room; empty if there is only one
+}
+
+// Event returns the description, the layout and the prices of the event.
+func (b *Brief) Event() (view.Event, error) {
+	spec, err := eventspec.Decode(b.Spec)
+	if err != nil {
+		return view.Event{}, err
+	}
+	e := view.Event{Spec: spec, FullPrices: b.FullPrices}
+	e.Layout = e.Spec.FreshLayout()
+	return e, nil
+}
+
+// Stage says how far a machine is.
+type Stage uint8
+
+// The stages, in order.
+const (
+	Joined       Stage = iota + 1
+	EarlyArrived       // its visitors for the draw are in the queue
+	AllArrived
+	Delivered // all its visitors have left, and the director has their results
+)
+
+// Phase says how far the sale is.
+type Phase uint8
+
+// The phases, in order.
+const (
+	Gathering Phase = iota + 1 // not all machines have joined
+	Prequeue
+	Selling
+	Closed // the waiting room is closed, and the caches have had time to learn it
+)
+
+// ProgressRequest says how far a machine is.
+type ProgressRequest struct {
+	Machine int
+	Stage   Stage
+}
+
+// Progress is the state of the sale.
+type Progress struct {
+	Phase    Phase
+	Machines int // that have joined
+	Seats    int
+	organizer.SalePoint
+}
+
+// Delivery is a part of a machine's results. Parts count from 0, and the last has Results.
+type Delivery struct {
+	Machine, Part int
+	Told          Told
+	Results       *organizer.CrowdResults
+}
+
+// Told is what buyers were told. The audit compares it with the cluster's state.
+type Told struct {
+	Confirmed        []Purchase
+	Visits           []Visit           // one for each buyer who had a queue entry and has gone
+	Unconfirmed      []holdfast.HoldID // holds that may have been paid without the buyer learning of it
+	HoldViolations   []string          // holds that ended before the time that the buyer was told
+	QueueNumbers     int               // count of distinct queue numbers that buyers received
+	DuplicateNumbers int               // count of queue numbers that were issued twice
+	EntriesLost      int               // count of buyers who were told that their queue entry does not exist
+}
+
+// Purchase is a sale that a frontend confirmed to a buyer.
+type Purchase struct {
+	Order  holdfast.OrderID
+	Buyer  holdfast.BuyerID
+	Seats  []holdfast.SeatIndex
+	Amount holdfast.Money
+}
+
+// Visit says how the visit of a buyer with a queue entry ended.
+type Visit struct {
+	Buyer    holdfast.BuyerID
+	Number   holdfast.QueueNumber
+	Admitted bool `json:",omitempty"` // was told that the wait was over
+	Bought   bool `json:",omitempty"` // was told that the seats were sold
+	Left     bool `json:",omitempty"` // was told that the entry had left the queue
+}
+
+// itemsPerPart keeps a Delivery below the 1 MB that proxies allow by default.
+const itemsPerPart = 1000
+
+// Parts splits t into at least one part, each small enough for a Delivery.
+func (t Told) Parts() []Told {
+	parts := []Told{{QueueNumbers: t.QueueNumbers, DuplicateNumbers: t.DuplicateNumbers, EntriesLost: t.EntriesLost}}
+	for {
+		last := &parts[len(parts)-1]
+		last.Confirmed = cutPart(&t.Confirmed)
+		last.Visits = cutPart(&t.Visits)
+		last.Unconfirmed = cutPart(&t.Unconfirmed)
+		last.HoldViolations = cutPart(&t.HoldViolations)
+		if t.longest() == 0 {
+			return parts
+		}
+		parts = append(parts, Told{})
+	}
+}
+
+func cutPart[T any](list *[]T) []T {
+	part := (*list)[:min(len(*list), itemsPerPart)]
+	*list = (*list)[len(part):]
+	return part
+}
+
+// longest returns the length of the longest list.
+func (t *Told) longest() int {
+	return max(len(t.Confirmed), len(t.Visits), len(t.Unconfirmed), len(t.HoldViolations))
+}
+
+func (t *Told) add(part Told) {
+	t.Confirmed = append(t.Confirmed, part.Confirmed...)
+	t.Visits = append(t.Visits, part.Visits...)
+	t.Unconfirmed = append(t.Unconfirmed, part.Unconfirmed...)
+	t.HoldViolations = append(t.HoldViolations, part.HoldViolations...)
+	t.QueueNumbers += part.QueueNumbers
+	t.DuplicateNumbers += part.DuplicateNumbers
+	t.EntriesLost += part.EntriesLost
+}
