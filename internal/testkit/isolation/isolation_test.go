@@ -86,6 +86,10 @@ func TestTenantsAreApart(t *testing.T) {
 	}
 	tr.tryHashes(staff)
 	unchanged("a command of programs, or a read,")
+	// Otherwise the frontend would carry the rehearsal out, and its payment worker would show in the reads.
+	w.must(conn.Of(w.client).SubmitToDirectory(t.Context(),
+		&command.StopRehearsal{Organization: "acme", Rehearsal: tr.victim.rehearsal}))
+	tr.state = tr.stateSeenBy(owner)
 	tr.tryRoutes(own)
 	unchanged("a route")
 }
