@@ -1,11 +1,10 @@
 package demo
 
 import (
-	"os"
-	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-db/holdfast/internal/testkit/audittest"
 )
 
 // Package rehearsal tests the checks of the audit. These are the ones that the demo and the benchmark add.
@@ -69,18 +68,5 @@ func TestEachCheckCanFail(t *testing.T) {
 		}
 	}
 
-	// Some checks run only under conditions, so they are counted in the source, not in a report.
-	var calls []string
-	files, _ := filepath.Glob("*.go")
-	for _, name := range files {
-		if source, err := os.ReadFile(name); err != nil {
-			t.Fatal(err)
-		} else if !strings.HasSuffix(name, "_test.go") {
-			calls = append(calls, regexp.MustCompile(`\.Check\([^,]+`).FindAllString(string(source), -1)...)
-		}
-	}
-	if len(calls) != len(seenToFail) {
-		t.Errorf("%d of %d checks were seen to fail; plant an error for each of:\n%s", len(seenToFail), len(calls),
-			strings.Join(calls, "\n"))
-	}
+	audittest.WantAllSeenToFail(t, seenToFail)
 }

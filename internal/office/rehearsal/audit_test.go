@@ -3,10 +3,7 @@ package rehearsal
 import (
 	"errors"
 	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -16,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/testkit/audittest"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
@@ -182,18 +180,5 @@ func TestAuditDetectsEachError(t *testing.T) {
 		seenToFail[c.check] = true
 	}
 
-	// Some checks run only under conditions, so they are counted in the source, not in a report.
-	var calls []string
-	files, _ := filepath.Glob("*.go")
-	for _, name := range files {
-		if source, err := os.ReadFile(name); err != nil {
-			t.Fatal(err)
-		} else if !strings.HasSuffix(name, "_test.go") {
-			calls = append(calls, regexp.MustCompile(`\.Check\([^,]+`).FindAllString(string(source), -1)...)
-		}
-	}
-	if len(calls) != len(seenToFail) {
-		t.Errorf("%d of %d checks were seen to fail; plant an error for each of:\n%s", len(seenToFail), len(calls),
-			strings.Join(calls, "\n"))
-	}
+	audittest.WantAllSeenToFail(t, seenToFail)
 }
