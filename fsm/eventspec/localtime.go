@@ -99,6 +99,7 @@ func (s *Spec) TimeFields() []TimeField {
 	for i := range s.Phases {
 		add(fmt.Sprintf("phases[%d].opens", i), &s.Phases[i].Opens)
 		add(fmt.Sprintf("phases[%d].closes", i), &s.Phases[i].Closes)
+		add(fmt.Sprintf("phases[%d].ballot.closes", i), &s.Phases[i].Ballot.Closes)
 	}
 	for i := range s.Days {
 		add(fmt.Sprintf("days[%d].starts", i), &s.Days[i].Starts)

@@ -32,6 +32,8 @@ type Phase struct {
 	WaitingRoom bool `cbor:"9,keyasint,omitzero"`
 	// How long before Opens visitors may join the queue; 0 means 30 minutes.
 	JoinLeadMs uint32 `cbor:"10,keyasint,omitzero"`
+	// Ballot gives the phase's seats away by a draw among those who enter, instead of to whoever holds them first.
+	Ballot BallotRules `cbor:"11,keyasint,omitzero"`
 }
 
 // Audience says who may buy in a phase.
@@ -155,8 +157,8 @@ func (s *Spec) AllocationsAt(ms int64) []holdfast.AllocationIndex {
 	return soldAs
 }
 
-// NextChangeMs returns the next time after ms at which a phase or its waiting room opens, a phase ends, or an
-// allocation is released; 0 means none.
+// NextChangeMs returns the next time after ms at which a phase or its waiting room opens, a phase or its ballot
+// closes, or an allocation is released; 0 means none.
 func (s *Spec) NextChangeMs(ms int64) (next int64) {
 	at := func(when int64) {
 		if when > ms && (next == 0 || when < next) {
@@ -166,6 +168,7 @@ func (s *Spec) NextChangeMs(ms int64) (next int64) {
 	for i := range s.Phases {
 		at(s.Phases[i].BeginsMs())
 		at(s.Phases[i].Opens.UnixMs)
+		at(s.Phases[i].Ballot.Closes.UnixMs)
 		at(s.PhaseEndMs(i))
 	}
 	for i := range s.Allocations {
@@ -210,6 +213,9 @@ func (s *Spec) validatePhases() error {
 			return err
 		}
 		if err := s.validatePhase(field, i); err != nil {
+			return err
+		}
+		if err := s.validateBallot(field+".ballot", i); err != nil {
 			return err
 		}
 		addresses += len(s.Phases[i].Addresses)

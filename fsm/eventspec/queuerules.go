@@ -139,34 +139,44 @@ func (q *QueueRules) validate() error {
 
 func (q *QueueRules) validateBeacon() error {
 	b := &q.Beacon
-	switch b.Kind {
-	case holdfast.BeaconNone:
+	if b.Kind == holdfast.BeaconNone {
 		if *b != (holdfast.Beacon{}) || q.FallbackMs != 0 {
 			return invalid("queue.beacon", "no beacon is selected, but it has a key, times or a fallback")
 		}
 		return nil
+	}
+	if err := validateBeacon("queue.beacon", b); err != nil {
+		return err
+	}
+	if b.Round != 0 && b.RoundTimeMs(b.Round) <= q.DrawMs {
+		return invalid("queue.beacon.round", "round %d comes before the freeze, so its value could be known", b.Round)
+	}
+	return nil
+}
+
+// validateBeacon checks a beacon whose kind is not BeaconNone.
+func validateBeacon(field string, b *holdfast.Beacon) error {
+	switch b.Kind {
 	case holdfast.BeaconQuicknet:
 		fixed := holdfast.Quicknet()
 		fixed.Round = b.Round
 		if *b != fixed {
-			return invalid("queue.beacon", "quicknet's key and times are fixed")
+			return invalid(field, "quicknet's key and times are fixed")
 		}
 	case holdfast.BeaconChain:
 		if b.PublicKey == [32]byte{} {
-			return invalid("queue.beacon.key", "a chain needs its public key")
+			return invalid(field+".key", "a chain needs its public key")
 		}
 	default:
-		return invalid("queue.beacon", "unknown beacon kind %d", b.Kind)
+		return invalid(field, "unknown beacon kind %d", b.Kind)
 	}
 	switch {
 	case b.GenesisMs <= 0 || b.GenesisMs > InstantMsMax:
-		return invalid("queue.beacon.genesis", "%d is not an instant in Unix milliseconds", b.GenesisMs)
+		return invalid(field+".genesis", "%d is not an instant in Unix milliseconds", b.GenesisMs)
 	case b.PeriodMs < BeaconPeriodMsMin || b.PeriodMs > DurationMsMax:
-		return invalid("queue.beacon.period", "%d ms, %d to a day", b.PeriodMs, BeaconPeriodMsMin)
+		return invalid(field+".period", "%d ms, %d to a day", b.PeriodMs, BeaconPeriodMsMin)
 	case b.Round > BeaconRoundMax:
-		return invalid("queue.beacon.round", "%d, at most %d", b.Round, uint64(BeaconRoundMax))
-	case b.Round != 0 && b.RoundTimeMs(b.Round) <= q.DrawMs:
-		return invalid("queue.beacon.round", "round %d comes before the freeze, so its value could be known", b.Round)
+		return invalid(field+".round", "%d, at most %d", b.Round, uint64(BeaconRoundMax))
 	}
 	return nil
 }

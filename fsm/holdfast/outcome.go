@@ -166,6 +166,15 @@ const (
 	// allowed.
 	BuyerOverLimit Outcome = 32
 
+	// BallotOnly: the current phase is a ballot, so buyers can neither choose seats nor join the waitlist.
+	BallotOnly Outcome = 86
+	// BallotNotOpen: the event has no such ballot now: none that takes entries, or none that waits for its draw.
+	BallotNotOpen Outcome = 87
+	// BallotFull: the ballot has as many entries as it can have.
+	BallotFull Outcome = 88
+	// HallSealed: a ballot is between its close and its result, so its seats and codes cannot be taken or changed.
+	HallSealed Outcome = 89
+
 	// WaitlistNotNeeded: the visitor cannot join the waitlist for returned tickets, because matching seats are still on
 	// sale. They should wait for their turn in the queue instead.
 	WaitlistNotNeeded Outcome = 84
@@ -311,11 +320,13 @@ func Outcomes() []Outcome {
 		EventNotOpen, EventPaused, EventClosed, EventChanged, EventConflict, EventInvalid, ConfirmationRequired,
 		EventsFull, KeysFull, NotAnOwner, ProfileChanged, InvitationUnknown, WebhookUnknown, NameTaken,
 		OrganizationFull, UsersFull, PicturesFull, CodesFull, EventMoved, EventNotMovable, EventOffloaded,
-		EventNotFinished, QueueNotOpen, QueueEnded, QueueConflict, QueueNotDrawn, QueueFull, BeaconPending,
-		BeaconInvalid, QueueProofInvalid, QueueEntryUsed, TurnPending, TurnMissed, QueuePaused, SessionsFull,
+		EventNotFinished, BallotOnly, BallotNotOpen, QueueNotOpen, QueueEnded, QueueConflict, QueueNotDrawn,
+		QueueFull, BeaconPending, BeaconInvalid,
+		QueueProofInvalid, QueueEntryUsed, TurnPending, TurnMissed, QueuePaused, SessionsFull,
 		SessionRequired, CodeRequired, CodeInvalid, CodeUsedUp, SelectionInvalid, HoldTooLarge, HoldUnknown,
 		HoldExpired, HoldReleased, HoldNotYours, HoldInPayment, HoldAlreadySold, HoldNotExtendable, BuyerHasHold,
-		BuyerCoolingDown, BuyerOverLimit, SearchDeferred, WaitlistNotNeeded, WaitlistFull, SearchTooLong,
+		BuyerCoolingDown, BuyerOverLimit, BallotFull, HallSealed, SearchDeferred, WaitlistNotNeeded, WaitlistFull,
+		SearchTooLong,
 		SeatRestricted, SeatSold, SeatInPayment, SeatHeld, NotEnough, SoldOut, WishUnmet, SeatOrphaned,
 		ExtraUnavailable, WheelchairLimit, CompanionAlone, PriceTypeLimit,
 		AttemptStale, AmountMismatch, PaymentReused, PaymentRequired, PaymentsPaused,
@@ -537,6 +548,11 @@ var outcomeTexts = map[Outcome]outcomeText{
 	CodeUsedUp:        {"code_used_up", "this access code was used already; no seats were taken"},
 	WaitlistNotNeeded: {"waitlist_not_needed", "matching seats are free: wait for your turn in the queue"},
 	WaitlistFull:      {"waitlist_full", "the waitlist is full; you were not added"},
+	BallotOnly:        {"ballot_only", "these tickets are given out by ballot; no seats were taken"},
+	BallotNotOpen:     {"ballot_not_open", "the ballot is not open for this; nothing was changed"},
+	BallotFull:        {"ballot_full", "the ballot is full; you were not entered"},
+	HallSealed: {"hall_sealed",
+		"the ballot is being drawn, so its seats and codes cannot change; nothing was changed: try again after the result"},
 	PaymentsPaused: {
 		"payments_paused",
 		"payments are paused until they are reconciled after a restore; nothing was charged: try again later",

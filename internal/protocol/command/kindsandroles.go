@@ -65,6 +65,10 @@ var table = [256]row{
 	48:  define[LeaveWaitlist]("leave_waitlist", frontends, keyed|shopping),
 	112: define[ClaimOffer]("claim_offer", frontends, shopping),
 
+	49: define[EnterBallot]("enter_ballot", frontends, shopping),
+	50: define[LeaveBallot]("leave_ballot", frontends, shopping),
+	51: define[DrawBallot]("draw_ballot", frontends, 0),
+
 	70: define[AttachPayment]("attach_payment", settlement, priority),
 	71: define[FailPayment]("fail_payment", settlement, priority),
 	74: define[ReportUnmatchedPayment]("report_unmatched_payment", settlement, priority),

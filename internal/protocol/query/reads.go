@@ -100,6 +100,7 @@ var (
 // Buyers' personal data, encrypted.
 var (
 	Person            = define[HoldRequest, []byte]("person", trusted, Short)
+	StoredPersons     = define[StoredPersonsRequest, []bool]("stored_persons", trusted, NeverStale)
 	PersonsOf         = define[PersonsOfRequest, []PersonMatch]("persons_of", trusted, FromView|Paged)
 	OrderFeed         = define[FeedRequest, FeedPage]("order_feed", trusted, FromView|NeverStale)
 	ReportWithPersons = define[Range, OrderPage]("report_with_persons", trusted, FromView|Paged|Paced)
@@ -113,6 +114,15 @@ var (
 	DrawRecord    = define[None, draw.Record]("draw_record", anyone, FromView|Paged)
 	Keys          = define[None, []holdfast.FrontendKey]("keys", anyone, OfDirectory)
 	ReportLatency = define[LatencyReport, None]("report_latency", programs, 0)
+)
+
+// Ballots. A request without a phase is for that of eventspec.Spec.BallotPhaseAt. The pages of BallotRecord are the parts of one
+// file, as far as it is written: see docs/reference/ballot-record.md. It is not found before the ballot is sealed.
+var (
+	Ballot       = define[BallotRequest, holdfast.Ballot]("ballot", anyone, Short)
+	BallotEntry  = define[BallotEntryRequest, holdfast.BallotStatus]("ballot_entry", programs|trusted, Short)
+	BallotDemand = define[BallotRequest, holdfast.BallotDemand]("ballot_demand", trusted|office, FromView)
+	BallotRecord = define[BallotRequest, []byte]("ballot_record", anyone, FromView|Paged|Paced)
 )
 
 // Payments and the outbox. Each page of Payments has the event's totals and a part of its payments.

@@ -222,6 +222,29 @@ func (q *QueueEntryRequest) Validate() error {
 // VisitorRequest names a buyer.
 type VisitorRequest struct{ Buyer holdfast.BuyerID }
 
+// BallotRequest asks for the ballot of a phase, by its name.
+type BallotRequest struct{ Phase string }
+
+// BallotEntryRequest asks for the entry with an id, in whichever ballot it is, or else for a buyer's entry in a phase's ballot.
+type BallotEntryRequest struct {
+	Entry holdfast.HoldID
+	Phase string
+	Buyer holdfast.BuyerID
+}
+
+// StoredPersonsMax limits a StoredPersonsRequest.
+const StoredPersonsMax = 1000
+
+// StoredPersonsRequest asks for which of some ids the event has personal data.
+type StoredPersonsRequest struct{ IDs []holdfast.HoldID }
+
+func (q *StoredPersonsRequest) Validate() error {
+	if len(q.IDs) > StoredPersonsMax {
+		return invalid("ids", "%d, at most %d", len(q.IDs), StoredPersonsMax)
+	}
+	return nil
+}
+
 // UsersRequest asks for the users that match both fields. An empty field matches all.
 type UsersRequest struct {
 	Organization, Mail string
