@@ -27,6 +27,8 @@ func (m *Machine) putCodes(c *command.PutCodes) holdfast.Outcome {
 	exists := func(code holdfast.AccessCode) bool { return m.state.accessCodes.Find(e.index, code) != 0 }
 	changesTerms := slices.ContainsFunc(c.Codes, exists)
 	switch {
+	case changesTerms && m.state.isSealed(e):
+		return holdfast.HallSealed
 	case c.Revoked && !m.state.accessCodes.Revoke(e.index, c.Codes):
 		return holdfast.CodeInvalid
 	case c.Revoked:

@@ -106,6 +106,16 @@ var machineAnswers = query.Table(
 		blob, _ := m.Person(q.Hold)
 		return blob, nil
 	}),
+	query.Answer(query.StoredPersons,
+		func(m *Machine, _ *query.Call, q query.StoredPersonsRequest) (stored []bool, _ error) {
+			for _, id := range q.IDs {
+				_, isStored := m.Person(id)
+				stored = append(stored, isStored)
+			}
+			return stored, nil
+		}),
+	query.Answer(query.Ballot, answerBallot),
+	query.Answer(query.BallotEntry, answerBallotEntry),
 	query.Answer(query.Code, func(m *Machine, c *query.Call, q query.CodeRequest) (holdfast.Code, error) {
 		code, ok := m.Code(c.Event, q.Code)
 		if !ok {
@@ -221,6 +231,8 @@ var viewAnswers = query.Table(
 	}),
 
 	query.Answer(query.OrderFeed, answerOrderFeed),
+	query.Answer(query.BallotDemand, answerBallotDemand),
+	query.Pages(query.BallotRecord, answerBallotRecord),
 
 	query.Pages(query.Codes, func(sv *StateView, c *query.Call, q query.Range, send func([]holdfast.Code) error) error {
 		return query.InPages(sv.Codes(c.Event, q), codesPerPage, nil, send)

@@ -26,6 +26,9 @@ func (m *Machine) block(c *command.Block) holdfast.Outcome {
 	if c.Unblock && !e.units.CanUnblock(e.spec, c.Seats) {
 		return holdfast.SelectionInvalid
 	}
+	if !c.Unblock && m.state.isSealed(e) {
+		return holdfast.HallSealed
+	}
 	for _, unit := range c.Seats {
 		if belongsToHold(e.units.State(unit)) {
 			return holdfast.SeatTaken

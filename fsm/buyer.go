@@ -61,6 +61,21 @@ func (m *Machine) checkMayChange(h *holdRecord, buyer holdfast.BuyerID) holdfast
 	return holdfast.OK
 }
 
+// hasOpenHold reports whether a buyer has an unsold hold that keeps them from having another.
+func (m *Machine) hasOpenHold(e *event, buyer holdfast.BuyerID) bool {
+	slot := m.findBuyer(e, buyer)
+	return slot != 0 && m.state.buyers.At(slot).NewestHold != 0 && !e.rules.ManyOpenHolds
+}
+
+// ticketsInShow returns how many tickets a buyer holds, is paying for or has bought for all dates of the event's show.
+func (m *Machine) ticketsInShow(e *event, buyer holdfast.BuyerID) uint32 {
+	tickets := m.ticketsOnOtherDates(e, buyer)
+	if slot := m.findBuyer(e, buyer); slot != 0 {
+		tickets += m.state.buyers.At(slot).Tickets
+	}
+	return tickets
+}
+
 // remainingLimit returns how many more tickets a buyer may take, given the number they already have for this date. Those
 // for the show's other dates count too.
 func (m *Machine) remainingLimit(e *event, buyer holdfast.BuyerID, tickets uint32) uint32 {

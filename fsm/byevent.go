@@ -74,7 +74,7 @@ func (s *state) personAt(slot uint32, id holdfast.HoldID) []byte {
 	if p.Hold != id {
 		return nil
 	}
-	return s.readChunks(p.First, int(p.Bytes), nil)
+	return readChunks(&s.chunks, p.First, int(p.Bytes), nil)
 }
 
 // buyerOf returns the encrypted personal data of an order's buyer, or nil if there is none.

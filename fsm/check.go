@@ -24,6 +24,7 @@ func (m *Machine) Check() []Violation {
 	c.checkShows()
 	c.checkDedupTable()
 	c.checkQueues()
+	c.checkBallots()
 	c.checkAcrossEvents()
 	for _, wrong := range c.state.accessCodes.Check(func(id holdfast.HoldID) bool {
 		slot := c.findHold(id)
@@ -39,6 +40,7 @@ const (
 	RuleQueue    = "I9 fair queue"               // the draw can be recomputed, and the entry counters are correct
 	RuleSession  = "sessions equal records"      // exactly the sessions without a hold have an expiry timer
 	RuleWaitlist = "waiting list equals records" // each waitlist entry is in the list once, in the order of the queue
+	RuleBallot   = "I19 sealed ballot"           // the record never changes, and gives each seat once
 )
 
 // Violation describes a broken invariant. Rule is one of the Rule constants.

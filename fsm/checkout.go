@@ -83,7 +83,7 @@ func (m *Machine) cancelPayment(c *command.CancelPayment) holdfast.Outcome {
 
 	if payment := m.currentPayment(&h); payment != 0 {
 		// Forget which seats the payment was for. If it still succeeds later, it is refunded instead of buying them.
-		m.state.dropChunks(m.state.payments.At(payment).Seats)
+		dropChunks(&m.state.chunks, m.state.payments.At(payment).Seats)
 		m.state.payments.Edit(payment).Seats = 0
 	}
 	if h.State != holdfast.HoldPaying {
@@ -194,7 +194,7 @@ func (m *Machine) beginAttempt(e *event, slot uint32, c *command.BeginPayment, q
 		p.Promo = c.Promo
 	}
 	if p.Capture == holdfast.CaptureAutomatic {
-		p.Seats = m.state.putChunks(e.encodeSeats(e.unitsOf(&h, nil)))
+		p.Seats = putChunks(&m.state.chunks, e.encodeSeats(e.unitsOf(&h, nil)))
 	}
 	payment := m.addPayment(p)
 	m.addPromoUse(payment)

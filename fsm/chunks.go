@@ -1,33 +1,38 @@
 package fsm
 
+import "github.com/holdfast-db/holdfast/internal/state/container"
+
+// A chunkTable stores data of variable length.
+type chunkTable = container.Slab[chunkRecord]
+
 // putChunks stores b as a linked list of fixed-size chunks. It returns the index of the first chunk, or 0 if b is
 // empty.
-func (s *state) putChunks(b []byte) (first uint32) {
+func putChunks(chunks *chunkTable, b []byte) (first uint32) {
 	if len(b) == 0 {
 		return 0
 	}
 	for at := (len(b) - 1) / chunkBytes * chunkBytes; at >= 0; at -= chunkBytes {
 		c := chunkRecord{Next: first}
 		copy(c.Bytes[:], b[at:])
-		first = s.chunks.Add(c)
+		first = chunks.Add(c)
 	}
 	return first
 }
 
 // readChunks reads n bytes from the linked list of chunks that starts at the given index, and appends them to a slice.
-func (s *state) readChunks(first uint32, n int, to []byte) []byte {
-	for at := first; n > 0; at = s.chunks.At(at).Next {
+func readChunks(chunks *chunkTable, first uint32, n int, to []byte) []byte {
+	for at := first; n > 0; at = chunks.At(at).Next {
 		take := min(n, chunkBytes)
-		to = append(to, s.chunks.At(at).Bytes[:take]...)
+		to = append(to, chunks.At(at).Bytes[:take]...)
 		n -= take
 	}
 	return to
 }
 
-func (s *state) dropChunks(first uint32) {
+func dropChunks(chunks *chunkTable, first uint32) {
 	for at := first; at != 0; {
-		next := s.chunks.At(at).Next
-		s.chunks.Remove(at)
+		next := chunks.At(at).Next
+		chunks.Remove(at)
 		at = next
 	}
 }

@@ -61,6 +61,9 @@ var handlers = byKind(
 	newHandler((*Machine).joinWaitlist, (*Machine).fillJoinWaitlistResult),
 	newHandler((*Machine).leaveWaitlist, nil),
 	newHandler((*Machine).claimOffer, nil),
+	newHandler((*Machine).enterBallot, nil),
+	newHandler((*Machine).leaveBallot, nil),
+	newHandler((*Machine).drawBallot, nil),
 
 	withHoldInResult(newHandler((*Machine).attachPayment, nil)),
 	withHoldInResult(newHandler((*Machine).failPayment, nil)),
@@ -220,6 +223,7 @@ func (m *Machine) Apply(index uint64, data []byte, out *command.Output) {
 
 	// Do a little background work, such as garbage collection, and tell watchers about changed queues.
 	m.continueOrderSweeps()
+	m.continueBallots()
 	m.sweepBuyers(entry.Count)
 	m.publishQueueChanges()
 	m.sweepPayments(entry.Count)

@@ -117,14 +117,20 @@ func (m *Machine) planAtAnyPrice(e *event, selections []command.SeatSelection) h
 
 // pick is Picker.Pick among the tickets that can still be used.
 func (m *Machine) pick(e *event, request *seating.Request) holdfast.Outcome {
-	request.EndedTiers = e.spec.EndedTiers(m.state.wallMs)
+	if m.state.isSealed(e) && seating.SelectedTickets(request.Selections) > 0 {
+		m.picker.StepsUsed = request.StepsUsed
+		return holdfast.HallSealed
+	}
+	request.EndedTiers = e.spec.EndedTiers(m.saleTimeMs(e))
 	return m.picker.Pick(&e.units, request)
 }
+
+// saleTimeMs returns the wall-clock time that decides what the event sells, and at which prices.
+func (m *Machine) saleTimeMs(e *event) int64 { return cmp.Or(e.sealedAtMs, m.state.wallMs) }
 
 // checkSteps returns what checkPlan costs for this many units, in the steps of seating.StepsMax. It compares each unit
 // with the others and with each price step, and looks for the buyer on each other date.
 func (e *event) checkSteps(units int) int {
-	const lookupSteps = 8
 	return units*(2*units+len(e.spec.Prices.Steps)) + lookupSteps*(1+len(e.otherDates))
 }
 
@@ -318,7 +324,7 @@ func (m *Machine) pricePlan(e *event) {
 			if len(e.spec.Prices.Steps) > 0 {
 				taken = e.units.TakenInTier(tier) - e.countTier(p.before, tier) + p.countPricedBefore(e, i, tier)
 			}
-			p.prices[i] = e.spec.Price(tier, p.types[i], m.state.wallMs, taken)
+			p.prices[i] = e.spec.Price(tier, p.types[i], m.saleTimeMs(e), taken)
 		} else {
 			p.prices[i] = e.units.Price(unit)
 		}

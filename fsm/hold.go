@@ -34,6 +34,9 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	if m.state.pausedAfterRestore {
 		return holdfast.EventPaused
 	}
+	if e.inBallotPhase {
+		return holdfast.BallotOnly
+	}
 	buyerSlot := m.findBuyer(e, c.Buyer)
 	room := m.state.roomOf(e)
 	entrySlot := buyerSlot
@@ -113,6 +116,9 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 		return holdfast.EventPaused
 	}
 	tickets := seating.SelectedTickets(c.Selections)
+	if e.inBallotPhase && tickets > 0 { // a winner may still add extras
+		return holdfast.BallotOnly
+	}
 	slot, lookup := m.findEventHold(e, c.Hold)
 	if lookup == holdfast.OK {
 		lookup = m.checkMayChange(m.state.holds.At(slot), c.Buyer)

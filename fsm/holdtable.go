@@ -140,7 +140,10 @@ func (m *Machine) transitionUnit(e *event, unit holdfast.SeatIndex, from, to hol
 	e.revision++
 	// A sale or a block can release the accessible seats.
 	if to == holdfast.Free || to != holdfast.Held && e.spec.Accessible.Allocation != holdfast.Public {
-		m.markOffersDue(e)
+		m.queueOffers(e)
+		if e.hasBallotPhase && (to == holdfast.Free || e.units.HasReleasedSeats()) {
+			m.restartBallotOffers(e, unit)
+		}
 	}
 	if len(m.resales) > 0 && (to == holdfast.Sold || to == holdfast.Blocked) {
 		m.noteResale(e, unit)

@@ -119,6 +119,8 @@ func (m *Machine) allocate(e *event, c *command.Allocate) holdfast.Outcome {
 	named := func(a eventspec.Allocation) bool { return a.Name == c.Allocation }
 	to := holdfast.AllocationIndex(slices.IndexFunc(e.spec.Allocations, named) + 1)
 	switch {
+	case m.state.isSealed(e):
+		return e.refuse(c, hallSealed("seats"))
 	case e.spec.AllocationName(to) != c.Allocation:
 		return e.refuse(c, invalid("allocation", "the event has none of this name"))
 	case e.isAccessible(to):

@@ -115,6 +115,8 @@ type Machine struct {
 	// orderSweepRunning is true while the shard goes through the orders of a cancelled or postponed event, to refund or
 	// inform their buyers.
 	orderSweepRunning bool
+	// ballots lists those that are not finished, in the order of their events.
+	ballots []*ballot
 
 	// The remaining fields can differ between replicas, or matter only while an entry is applied.
 
@@ -326,9 +328,17 @@ func (m *Machine) markQueueChanged(e *event) {
 	}
 }
 
-// markOffersDue notes that units of the event may have become free and should be offered to its waitlist.
+// markOffersDue notes that units of the event may have become free and should be offered to its ballots and its waitlist.
 func (m *Machine) markOffersDue(e *event) {
-	if len(e.waitlist) == 0 || e.offersDue {
+	if e.hasBallotPhase {
+		m.restartBallotOffers(e, NoSeat)
+	}
+	m.queueOffers(e)
+}
+
+// queueOffers lists the event for makeWaitlistOffers, if anyone may be waiting.
+func (m *Machine) queueOffers(e *event) {
+	if len(e.waitlist) == 0 && !e.hasBallotPhase || e.offersDue {
 		return
 	}
 	e.offersDue = true

@@ -56,7 +56,7 @@ func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
 	case e == nil:
 		return holdfast.EventUnknown
 	case e.saleState == holdfast.SaleOpen, int(e.holdCount)+len(e.orders) > moveRecordsMax, m.hasRefundEffects(e),
-		len(m.state.datesOf(e)) > 0:
+		len(m.state.datesOf(e)) > 0, e.hasBusyBallot():
 		return holdfast.EventNotMovable
 	case m.state.pausedAfterRestore:
 		return holdfast.PaymentsPaused
@@ -451,7 +451,7 @@ func (c *eventCopy) linkPayments() {
 		p.Order = c.orders[p.Order]
 		p.Effect = c.effects[p.Effect]
 		if p.Seats != 0 {
-			p.Seats = c.to.putChunks(c.from.readChunks(p.Seats, 4*int(p.SeatCount), nil))
+			p.Seats = putChunks(&c.to.chunks, readChunks(&c.from.chunks, p.Seats, 4*int(p.SeatCount), nil))
 		}
 	}
 	for _, r := range c.from.manualRefunds {
@@ -487,7 +487,7 @@ func (c *eventCopy) copyPersons() {
 	}
 	c.to.persons.CopyFrom(&c.from.persons, func(p *personRecord) bool {
 		if copied[p.Hold] {
-			p.First = c.to.putChunks(c.from.readChunks(p.First, int(p.Bytes), nil))
+			p.First = putChunks(&c.to.chunks, readChunks(&c.from.chunks, p.First, int(p.Bytes), nil))
 		}
 		return copied[p.Hold]
 	})

@@ -153,7 +153,7 @@ func (e *event) isFinished() bool {
 // mustStayInMemory reports whether a finished event is too large for an export, or has pending work: a hold, an effect,
 // a deadline of an unpaid order, or an open dispute. It takes time in proportion to the event's orders.
 func (m *Machine) mustStayInMemory(e *event) bool {
-	if e.holdCount > 0 || len(e.orders) > moveRecordsMax || e.orderSweeps.running() || !e.effects.Empty() {
+	if e.holdCount > 0 || len(e.orders) > moveRecordsMax || e.orderSweeps.running() || !e.effects.Empty() || e.hasBusyBallot() {
 		return true
 	}
 	for _, o := range m.state.ordersOf(e) {

@@ -66,7 +66,7 @@ func (m *Machine) addEffect(effect effectRecord) uint32 {
 	}
 	m.state.lastEffectID++
 	effect.ID = m.state.lastEffectID
-	effect.NotBefore = m.state.clock
+	effect.NotBefore = max(effect.NotBefore, m.state.clock)
 	slot := m.state.effects.Add(effect)
 	m.effectByID.Add(m.hashEffect(effect.ID), slot)
 	m.state.effectLists.Add(&m.state.events[effect.Event].effects, slot)
@@ -109,6 +109,7 @@ func (m *Machine) hashEffect(id holdfast.EffectID) uint64 {
 // failed permanently (dead-lettered) is only counted, and added to neither.
 func (m *Machine) scheduleEffect(slot uint32) {
 	effect := m.state.effects.At(slot)
+	m.countLostMail(effect, +1)
 	switch {
 	case effect.State == holdfast.EffectDeadLettered:
 		m.deadLetterCount++
@@ -129,6 +130,7 @@ func (m *Machine) unscheduleEffect(slot uint32) {
 	if effect := m.state.effects.At(slot); effect.Kind == holdfast.EffectRefund {
 		m.orderChanged(m.state.payments.At(effect.Payment).Order)
 	}
+	m.countLostMail(m.state.effects.At(slot), -1)
 	switch effect := m.state.effects.At(slot); {
 	case effect.State == holdfast.EffectDeadLettered:
 		m.deadLetterCount--

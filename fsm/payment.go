@@ -103,7 +103,7 @@ func (m *Machine) dropPayment(slot uint32) {
 	if p.RefBytes > 0 {
 		m.paymentByProviderPaymentID.Remove(container.Hash(m.hashSeed, p.ref()), slot)
 	}
-	m.state.dropChunks(p.Seats)
+	dropChunks(&m.state.chunks, p.Seats)
 	m.state.paymentLists.Remove(&m.state.events[p.Event].payments, slot)
 	m.state.payments.Remove(slot)
 }
@@ -229,7 +229,7 @@ func (s *state) attemptSeats(p *paymentRecord) (units []holdfast.SeatIndex, type
 	if p.Seats == 0 {
 		return nil, nil
 	}
-	for b := s.readChunks(p.Seats, 4*int(p.SeatCount), nil); len(b) > 0; b = b[4:] {
+	for b := readChunks(&s.chunks, p.Seats, 4*int(p.SeatCount), nil); len(b) > 0; b = b[4:] {
 		word := binary.LittleEndian.Uint32(b)
 		units = append(units, holdfast.SeatIndex(word&0xFF_FFFF))
 		types = append(types, holdfast.PriceTypeIndex(word>>24))

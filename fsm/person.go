@@ -50,7 +50,7 @@ func (m *Machine) correctPerson(c *command.CorrectPerson) holdfast.Outcome {
 // setPerson stores or replaces personal data, and returns its slot in state.persons.
 func (m *Machine) setPerson(hold holdfast.HoldID, blob []byte) uint32 {
 	m.deletePerson(hold)
-	slot := m.state.persons.Add(personRecord{Hold: hold, First: m.state.putChunks(blob), Bytes: uint16(len(blob))})
+	slot := m.state.persons.Add(personRecord{Hold: hold, First: putChunks(&m.state.chunks, blob), Bytes: uint16(len(blob))})
 	m.personByHold.Add(container.HashID(m.hashSeed, hold), slot)
 	if held := m.findHold(hold); held != 0 && m.state.holds.At(held).Order != 0 {
 		m.state.orders.Edit(m.state.holds.At(held).Order).Person = slot
@@ -72,6 +72,9 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 		if i >= 0 {
 			m.removeFromWaitlist(e, m.state.waitlist.At(e.waitlist[i]).Buyer)
 		}
+	}
+	if b, entry := m.findBallotEntry(c.Hold); b != nil && c.Hold.Event() == e.id {
+		m.withdrawEntry(b, entry)
 	}
 	latePayment := m.findLateCapture(c.Hold)
 	if slot != 0 || c.Hold.IsTransfer() && c.Hold.Event() == e.id ||
@@ -143,7 +146,7 @@ func (m *Machine) deletePerson(hold holdfast.HoldID) {
 	if slot == 0 {
 		return
 	}
-	m.state.dropChunks(m.state.persons.At(slot).First)
+	dropChunks(&m.state.chunks, m.state.persons.At(slot).First)
 	m.personByHold.Remove(container.HashID(m.hashSeed, hold), slot)
 	m.state.persons.Remove(slot)
 }
@@ -177,14 +180,17 @@ func (m *Machine) findLateCapture(hold holdfast.HoldID) uint32 {
 	return 0
 }
 
-// Person returns the encrypted personal data of a hold or order.
+// Person returns the encrypted personal data of a hold, an order or a ballot's entry.
 func (m *Machine) Person(hold holdfast.HoldID) ([]byte, bool) {
+	if blob := m.entrantOf(hold); len(blob) > 0 {
+		return blob, true
+	}
 	slot := m.findPerson(hold)
 	if slot == 0 {
 		return nil, false
 	}
 	p := m.state.persons.At(slot)
-	return m.state.readChunks(p.First, int(p.Bytes), nil), true
+	return readChunks(&m.state.chunks, p.First, int(p.Bytes), nil), true
 }
 
 // personsOf returns whose personal data in an event has this hash of an address, and whose has no hash. An id may occur
@@ -218,5 +224,5 @@ func (s *state) personsOf(e *event, mail holdfast.MailHash) (matches []query.Per
 			matches = append(matches, query.PersonMatch{Hold: offer})
 		}
 	}
-	return matches
+	return append(matches, s.entrantsOf(e, mail)...)
 }

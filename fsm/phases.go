@@ -89,8 +89,11 @@ func (e *event) setRules() {
 	e.dayEnds = e.spec.DayEnds()
 	e.priceTypeCount = e.spec.PriceTypes()
 	e.audience = eventspec.ForEveryone
+	e.hasBallotPhase = e.spec.BallotPhaseAt(0) >= 0
+	e.inBallotPhase = false
 	if phase := e.currentPhase(); phase != nil {
 		e.audience = phase.Audience
+		e.inBallotPhase = phase.IsBallot()
 	}
 }
 

@@ -21,6 +21,8 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 		return holdfast.EventClosed
 	case !e.validSeats(c.From) || !e.validSeats(c.To):
 		return holdfast.SelectionInvalid
+	case m.state.isSealed(e):
+		return holdfast.HallSealed
 	case outcome != holdfast.OK:
 		return outcome
 	}

@@ -59,6 +59,7 @@ func (m *Machine) setSaleState(e *event, to holdfast.SaleState) {
 		e.queue.saleClosedMs = m.state.wallMs
 	}
 	m.updateTurnClocks(e)
+	m.advanceBallots(e)
 	m.markOffersDue(e)
 	m.publishEventChange(e)
 }

@@ -12,6 +12,7 @@ import (
 func (m *Machine) applySchedule(e *event) {
 	m.applyEnd(e)
 	m.applyPhase(e)
+	m.advanceBallots(e)
 	if e.spec.Status == eventspec.StatusDraft {
 		return
 	}

@@ -90,6 +90,7 @@ func (s *state) write(f *frame.Writer, shard holdfast.ShardID) {
 	f.Begin(partCodes)
 	s.accessCodes.Write(f)
 	s.writePayments(f)
+	s.writeBallots(f)
 	f.Begin(partOrderIndex)
 	s.orderIndex.Write(f)
 }
@@ -219,7 +220,9 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 	}
 	s.accessCodes.Read(f)
 	s.readPayments(f)
-	f.Begin(partOrderIndex)
+	for f.BeginEither(partOrderIndex, partBallot) == partBallot && !f.Failed() {
+		s.readBallot(f, seed)
+	}
 	s.orderIndex.Read(f)
 	return seed
 }
@@ -297,7 +300,7 @@ func (s *state) validate() error {
 				slot, b.Event, b.NewestHold)
 		}
 	}
-	if err := s.validateQueues(); err != nil {
+	if err := cmp.Or(s.validateQueues(), s.validateBallots()); err != nil {
 		return err
 	}
 	units := func(event uint16) int {
@@ -371,6 +374,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 		e.payments = container.List{}
 		e.effects = container.List{}
 		e.dueEffectCount = 0
+		e.lostMailCount = 0
 		m.orderSweepRunning = m.orderSweepRunning || e.orderSweeps.running()
 		e.phaseIndex = e.spec.PhaseAt(m.state.wallMs)
 		e.setRules()
@@ -391,6 +395,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	}
 	m.orderCounts = nil
 	m.rebuildQueueIndexes()
+	m.listBallots()
 	m.orderByProviderPaymentID = container.NewIndex(m.state.orders.Len(), nil)
 	m.orderByCode = container.NewIndex(m.state.orders.Len(), nil)
 	for slot, o := range m.state.orders.All() {

@@ -33,6 +33,7 @@ const (
 	partWaitlist   uint8 = 17
 	partCodes      uint8 = 18
 	partScans      uint8 = 19 // written once per event that has scans
+	partBallot     uint8 = 20 // written once per ballot
 	partOrderIndex uint8 = 50
 	partMoves      uint8 = 61
 	partCold       uint8 = 62 // written only if an event is offloaded
@@ -62,6 +63,7 @@ var partNames = map[uint8]string{
 	partWaitlist:      "waitlist",
 	partCodes:         "codes",
 	partScans:         "scans",
+	partBallot:        "ballot",
 	partOrderIndex:    "order index",
 	partMoves:         "moves",
 	partCold:          "offloaded events",

@@ -96,6 +96,7 @@ func (s *state) freeze(pin *container.Pin, events []*event) state {
 		frozen.units = e.units.Freeze(pin)
 		frozen.queue = e.queue.freeze(pin)
 		frozen.scans = e.scans.Freeze(pin)
+		frozen.ballots = freezeBallots(e.ballots, pin)
 		view.events[e.index] = &frozen
 	}
 	view.holds = s.holds.Freeze(pin)
@@ -298,6 +299,13 @@ type event struct {
 	// offers. The slice is changed in place, so other goroutines may read only its length through a StateView.
 	waitlist  []uint32
 	offersDue bool // whether the event is listed in Machine.eventsWithOffersDue
+
+	ballots        []*ballot // those that it stores, which other dates may share: see ballot.go
+	hasBallotPhase bool      // some phase of spec is a ballot
+	inBallotPhase  bool      // the current phase is
+	lostMailCount  int       // its pending mails to entrants without seats; derived from state.effects
+	// sealedAtMs is set only in a ballot's copy of the event. Its seats have the prices of that time.
+	sealedAtMs int64
 }
 
 // queueRecord is the state of an event's waiting room. The OpenQueue command creates it. The draw is the lottery that
@@ -491,7 +499,7 @@ type effectRecord struct {
 	Code        [errorCodeBytesMax]byte // error code of the last try
 
 	// Offer is the hold offered to a waitlisted buyer, for NotificationOffered. For a mail to a friend of the buyer, it is
-	// the id of their transfer.
+	// the id of their transfer, and for one to an entrant of a ballot, that of their entry.
 	Offer holdfast.HoldID
 }
 

@@ -152,7 +152,7 @@ func (m *Machine) planUpdate(e *event, written *eventspec.Spec) *update {
 		return u
 	}
 	for _, check := range []func(*event, *update) *explanation{
-		m.checkDetails, m.planSeats, m.checkDays, m.checkLocked, m.checkLetterheads, m.planCodes,
+		m.checkDetails, m.planSeats, m.checkDays, m.checkLocked, m.checkBallots, m.checkLetterheads, m.planCodes,
 	} {
 		u.refusal = check(e, u)
 		if u.refusal != nil {
@@ -229,7 +229,7 @@ func refusalOf(outcome holdfast.Outcome, err error) *explanation {
 // isUnused reports whether nothing refers to the event's seats, apart from blocks and access codes.
 func (m *Machine) isUnused(e *event) bool {
 	return e.saleState == holdfast.SaleDraft && e.queue == nil && len(e.waitlist) == 0 && e.holdCount == 0 &&
-		len(e.orders) == 0 && !m.hasPayments(e)
+		len(e.orders) == 0 && !m.hasPayments(e) && !m.usesBallot(e)
 }
 
 // checkDetails refuses to remove what buyers need to know, and to change the date without a postponement.

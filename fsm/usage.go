@@ -26,5 +26,11 @@ func (m *Machine) Usage() []holdfast.Usage {
 			}
 		}
 	}
+	for _, b := range m.ballots {
+		u := usage("ballot_entries", m.event(b.host).spec.Name, b.entries.Len(), m.limit(holdfast.BallotEntriesMax))
+		if b.state == holdfast.BallotOpen && u.IsNotable() {
+			all = append(all, u)
+		}
+	}
 	return all
 }

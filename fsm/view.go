@@ -57,7 +57,7 @@ func (m *Machine) HashRequested() bool { return m.output.hashRequested }
 func (m *Machine) HasTimers() bool {
 	return m.holdTimers.Len() > 0 || m.sessionTimers.Len() > 0 || m.delayedEffects.Len() > 0 ||
 		m.state.commandOutcomes.Len() > 0 ||
-		m.coolDownsEndAt > m.state.clock ||
+		m.coolDownsEndAt > m.state.clock || slices.ContainsFunc(m.ballots, m.hasWork) ||
 		slices.ContainsFunc(m.state.events, func(e *event) bool {
 			return m.hasOpenTurns(e) || e.orderSweepMayContinue()
 		})
@@ -379,8 +379,13 @@ func (q *queueRecord) countEntries(called uint32) (counts [holdfast.QueueEntrySt
 
 // NextScheduledMs returns when the next scheduled change is due, such as the opening of a sale or the cut-off for a
 // draw. The leader must write a log entry at that time. The result is in Unix milliseconds, or 0 if nothing is
-// scheduled.
-func (m *Machine) NextScheduledMs() int64 { return m.nextScheduledMs }
+// scheduled. While a ballot is sealed or drawn, it is long past, so that one entry follows the other.
+func (m *Machine) NextScheduledMs() int64 {
+	if m.hasUrgentBallot() {
+		return 1
+	}
+	return m.nextScheduledMs
+}
 
 // Visitor returns the state of a buyer. It returns false if the shard has no record of the buyer, or if the event has a
 // queue and the buyer uses neither the queue nor the waitlist.

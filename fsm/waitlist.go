@@ -52,7 +52,7 @@ func (r *waitlistEntry) isPossible(e *event) bool {
 
 // joinWaitlist adds a buyer to the waitlist, or changes which seats they are waiting for.
 func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
-	if !c.Offer.IsZero() && (m.findPerson(c.Offer) != 0 || m.findHold(c.Offer) != 0 || m.findAttempt(c.Offer, 1) != 0) {
+	if !c.Offer.IsZero() && m.isIDInUse(c.Offer) {
 		return holdfast.CommandReused
 	}
 	e := m.event(c.Event)
@@ -116,6 +116,11 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	return holdfast.OK
 }
 
+// isIDInUse reports whether a hold, a payment or personal data has the id that is meant for an offer.
+func (m *Machine) isIDInUse(id holdfast.HoldID) bool {
+	return m.findPerson(id) != 0 || m.findHold(id) != 0 || m.findAttempt(id, 1) != 0
+}
+
 // waitlistRefusal returns OK if the state of the sale and of the queue allows joining the waitlist, or else the reason
 // for refusing. e may be nil. While visitors are queueing for unsold seats, only visitors with a queue entry may join.
 // Otherwise the waitlist would be a way around the waiting room's bot check. A date that uses another's queue takes no
@@ -124,6 +129,8 @@ func (m *Machine) waitlistRefusal(e *event, c *command.JoinWaitlist) holdfast.Ou
 	switch {
 	case e != nil && e.saleState != holdfast.SaleOpen:
 		return e.saleRefusal()
+	case e != nil && e.inBallotPhase:
+		return holdfast.BallotOnly
 	case e != nil && c.WithoutEntry && !e.needsSession:
 		return holdfast.OK
 	}
@@ -218,11 +225,15 @@ func (m *Machine) leaveWaitlist(c *command.LeaveWaitlist) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// makeWaitlistOffers offers free units to the waitlist of each event that markOffersDue has flagged.
+// makeWaitlistOffers offers free units to the ballots and the waitlist of each event that markOffersDue has flagged.
 func (m *Machine) makeWaitlistOffers() {
-	for _, e := range m.eventsWithOffersDue {
+	for i := 0; i < len(m.eventsWithOffersDue); i++ { // a ballot that ends its pass adds its other dates
+		e := m.eventsWithOffersDue[i]
+		ballotGoesFirst := e.hasBallotPhase && !m.state.pausedAfterRestore && m.offerToBallots(e)
 		e.offersDue = false
-		m.offerUnits(e)
+		if !ballotGoesFirst && !e.inBallotPhase {
+			m.offerUnits(e)
+		}
 	}
 	m.eventsWithOffersDue = m.eventsWithOffersDue[:0]
 }
@@ -308,23 +319,29 @@ func (m *Machine) makeOffer(e *event, buyerSlot uint32, id holdfast.HoldID) {
 	if id.IsZero() {
 		id = m.nextOfferID(e)
 	} else {
-		durationMs = e.mailedOfferMs(m.state.wallMs)
+		durationMs = e.offerMsAt(m.state.wallMs, cmp.Or(e.spec.WaitlistOfferMs, eventspec.WaitlistOfferMsDefault))
 		m.addEffect(
 			effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationOffered, Offer: id, Event: e.index,
 				BlocksSeats: true, State: holdfast.EffectPending},
 		)
 	}
-	m.addPlannedHold(e, id, buyerSlot, m.state.clock+clockFromMs(durationMs))
+	m.addOfferedHold(e, id, buyerSlot, m.state.clock+clockFromMs(durationMs))
+}
+
+// addOfferedHold is addPlannedHold for a buyer who has not asked for the seats just now, and may be in the queue.
+func (m *Machine) addOfferedHold(e *event, id holdfast.HoldID, buyerSlot uint32, deadline holdfast.Clock) uint32 {
+	slot := m.addPlannedHold(e, id, buyerSlot, deadline)
 	if state, queued := m.queueStateOf(buyerSlot); queued && state != holdfast.EntryAdmitted {
 		m.setQueueState(e, buyerSlot, holdfast.EntryOffered)
 	}
 	m.markQueueChanged(e)
+	return slot
 }
 
-// mailedOfferMs returns how long a buyer has to accept an emailed waitlist offer. Shortly before the event starts, the
-// buyer gets only half of the time until the start, so that the next buyer also gets a chance.
-func (e *event) mailedOfferMs(wallMs int64) uint32 {
-	ms := int64(cmp.Or(e.spec.WaitlistOfferMs, eventspec.WaitlistOfferMsDefault))
+// offerMsAt returns how long a buyer has to accept an offer that is emailed at wallMs. Shortly before the event starts, the
+// buyer gets not the usual time but half of that until the start, so that the next buyer also gets a chance.
+func (e *event) offerMsAt(wallMs int64, usualMs uint32) uint32 {
+	ms := int64(usualMs)
 	if starts := e.spec.Details.Starts; starts.IsSet() {
 		ms = min(ms, max((starts.UnixMs-wallMs)/2, eventspec.OfferMsDefault))
 	}

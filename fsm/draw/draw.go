@@ -47,6 +47,7 @@ const (
 	tagNoBatches  = 2
 	tagBatch      = 3
 	tagCommitment = 4
+	tagEntry      = 5
 )
 
 // Leaf returns the Merkle leaf hash of a visitor's queue key.
@@ -192,6 +193,26 @@ func Position(
 	}
 	position, _ := bits.Mul64(lotteryNumber(seed, key), uint64(participants))
 	return holdfast.QueuePosition(position)
+}
+
+// SwapPartner returns with which element a Fisher–Yates shuffle of n elements swaps the i-th, counting from 0. A ballot needs
+// an order without ties, and can make this one step by step. See docs/reference/ballot-record.md.
+func SwapPartner(seed *Hash, i, n uint32) uint32 {
+	var input [len(seed) + 4]byte
+	copy(input[:], seed[:])
+	binary.BigEndian.PutUint32(input[len(seed):], i)
+	random := sha256.Sum256(input[:])
+	offset, _ := bits.Mul64(binary.BigEndian.Uint64(random[:]), uint64(n-i))
+	return i + uint32(offset)
+}
+
+// PublicEntryID returns what stands for a ballot's entry in the public record. It does not reveal the id, and so not the order
+// that the entry may become.
+func PublicEntryID(id holdfast.HoldID) [16]byte {
+	input := [1 + len(id)]byte{tagEntry}
+	copy(input[1:], id[:])
+	hash := sha256.Sum256(input[:])
+	return [16]byte(hash[:])
 }
 
 // SignedMessage returns the message that a randomness beacon of kind BeaconChain signs in a round: the hash of the

@@ -134,6 +134,12 @@ type BallotStatus struct {
 // Demand counts entries and the tickets that they are for.
 type Demand struct{ Entries, Tickets int }
 
+// Add adds other to d.
+func (d *Demand) Add(other Demand) {
+	d.Entries += other.Entries
+	d.Tickets += other.Tickets
+}
+
 // DemandRow compares the demand for a date, a section or a price with its seats.
 type DemandRow struct {
 	Name       string // of the date or section; empty for those who name none, and for a price

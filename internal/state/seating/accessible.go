@@ -76,6 +76,11 @@ func (inv *Inventory) OnSale() Counts {
 	return sum
 }
 
+// HasReleasedSeats reports whether some free accessible seats are on general sale.
+func (inv *Inventory) HasReleasedSeats() bool {
+	return inv.OnSale()[holdfast.Free] > inv.sums.public[holdfast.Free]
+}
+
 // anySpaces asks pickWheelchair for at least one wheelchair space.
 const anySpaces = 0
 

@@ -1,0 +1,480 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/container"
+)
+
+// This file has a ballot's state and its commands. A ballot is a waitlist that fills before the sale, and that a draw puts in
+// order: see docs/concepts/ballots.md.
+//
+//	ballot_entries.go   the table of entries
+//	ballot_steps.go     the work that follows the close, a little in each log entry
+//	ballot_offers.go    finding seats for an entry, and offering them
+//	ballot_record.go    the lines of the public record
+//	ballot_view.go      the answers to reads
+//
+// The dates of a show share a ballot if their phases have the same eventspec.BallotKey. It exists from its first entry on, and
+// the date that got this entry stores it.
+
+// A ballot has all its records in itself, so that the million entries of one event are not copied when another leaves memory.
+// A StateView shares its slices, so only append to them or replace them.
+type ballot struct {
+	host     holdfast.EventID // the event that stores it; derived
+	key      eventspec.BallotKey
+	state    holdfast.BallotState // never BallotUpcoming
+	ended    bool                 // no entry can get seats any more
+	sections []string             // the names that entries use
+	entries  ballotEntries
+
+	// From the close on.
+	sealedDates []holdfast.EventID
+	// halls has a copy of each of the sealedDates, as far as they are sealed, until the ballot is decided. The first allocation
+	// searches these, so that a seat that becomes free meanwhile cannot change it.
+	halls     []*event
+	head      [][]byte // the record's lines before the entries
+	hashState []byte   // while it is BallotClosed: SHA-256 after the lines so far
+	// order has the slots of the entries: as in the record, and then by position, as far as the draw has come.
+	order    container.Array[uint32]
+	sealedMs int64 // wall clock; 0 while there is no record
+	digest   draw.Hash
+
+	// From the draw on.
+	round              holdfast.BeaconRound // zero without a beacon
+	secret             holdfast.QueueSecret // zero with one
+	drawnMs, decidedMs int64
+	awards             container.Array[awardedSeat] // by position
+	winners            uint32                       // entries with awards
+	offers             uint32                       // entries that were offered seats
+	withdrawn          uint32                       // entries that were withdrawn after the close, without an offer
+	mailGap            holdfast.Clock               // between the mails of two offers
+	nextMailAt         holdfast.Clock
+
+	next      ballotCursors
+	steppedAt holdfast.Clock // when it had its latest step
+
+	// These are derived. A StateView must not use them.
+	sectionByName map[string]uint16
+	sectionsOf    map[holdfast.EventID]*sectionNumbers
+}
+
+// ballotCursors say where each pass through a ballot's entries goes on. They count from 0.
+type ballotCursors struct {
+	seal, erase       uint32 // slots that are done
+	draw, offer, mail uint32 // indexes in ballot.order
+	// firstWaiting is an index in ballot.order before which no entry waits. A search for returned seats begins there.
+	firstWaiting uint32
+}
+
+// awardedSeat is one seat of the first allocation.
+type awardedSeat struct {
+	Index uint32 // in ballot.order
+	Date  holdfast.EventID
+	Seat  holdfast.SeatIndex
+}
+
+// ballotsPerEventMax allows for abandoned ballots, whose phases were moved.
+const ballotsPerEventMax = 2 * eventspec.PhasesMax
+
+// freezeBallots returns read-only copies that later changes do not affect.
+func freezeBallots(ballots []*ballot, pin *container.Pin) (frozen []*ballot) {
+	for _, b := range ballots {
+		c := *b
+		c.entries = b.entries.freeze(pin)
+		c.order = b.order.Freeze(pin)
+		c.awards = b.awards.Freeze(pin)
+		c.halls = nil
+		for _, hall := range b.halls {
+			c.halls = append(c.halls, &event{spec: hall.spec, termsVersion: hall.termsVersion, units: hall.units.Freeze(pin)})
+		}
+		frozen = append(frozen, &c)
+	}
+	return frozen
+}
+
+// ballotsOfShow returns the ballots that the event and its other dates store.
+func (s *state) ballotsOfShow(e *event) []*ballot {
+	ballots := e.ballots
+	for _, index := range e.otherDates {
+		if more := s.events[index].ballots; len(more) > 0 {
+			ballots = slices.Concat(ballots, more)
+		}
+	}
+	return ballots
+}
+
+// ballotOf returns the ballot of one of the event's phases, or nil if that has no entries.
+func (s *state) ballotOf(e *event, phase int) *ballot {
+	if phase < 0 || phase >= len(e.spec.Phases) || !e.spec.Phases[phase].IsBallot() {
+		return nil
+	}
+	return findBallot(s.ballotsOfShow(e), e.spec.Phases[phase].BallotKey())
+}
+
+func findBallot(ballots []*ballot, key eventspec.BallotKey) *ballot {
+	if i := slices.IndexFunc(ballots, func(b *ballot) bool { return b.key == key }); i >= 0 {
+		return ballots[i]
+	}
+	return nil
+}
+
+// takesPartIn reports whether the event is published, and has a phase with the key.
+func (e *event) takesPartIn(key *eventspec.BallotKey) bool {
+	return e.spec.Status != eventspec.StatusDraft && e.spec.PhaseOfBallot(key) >= 0
+}
+
+// datesInBallot returns those dates of the event's show that take part in a ballot, by rising id.
+func (s *state) datesInBallot(e *event, key *eventspec.BallotKey) []*event {
+	dates := slices.DeleteFunc(s.showOf(e), func(date *event) bool { return !date.takesPartIn(key) })
+	slices.SortFunc(dates, func(a, b *event) int { return int(a.id) - int(b.id) })
+	return dates
+}
+
+// isSealing reports whether the ballot is between its close and its result.
+func (b *ballot) isSealing() bool {
+	return b.state >= holdfast.BallotClosed && b.state <= holdfast.BallotDrawing
+}
+
+// isSealed reports whether a ballot needs the event's free seats and its codes to stay as they are.
+func (s *state) isSealed(e *event) bool {
+	return e.hasBallotPhase && slices.ContainsFunc(s.ballotsOfShow(e), func(b *ballot) bool {
+		return b.isSealing() && slices.Contains(b.sealedDates, e.id)
+	})
+}
+
+// enterBallot adds a buyer's entry, or replaces its wish and its code.
+func (m *Machine) enterBallot(c *command.EnterBallot) holdfast.Outcome {
+	if other, _ := m.findBallotEntry(c.Entry); other != nil || !c.Entry.IsZero() && c.Entry.Event() != c.Event {
+		return holdfast.CommandReused
+	}
+	e := m.event(c.Event)
+	switch {
+	case e == nil:
+		return holdfast.EventUnknown
+	case e.saleState != holdfast.SaleOpen:
+		return e.saleRefusal()
+	case m.state.pausedAfterRestore:
+		return holdfast.EventPaused
+	case !e.inBallotPhase || m.state.wallMs >= e.currentPhase().Ballot.Closes.UnixMs:
+		return holdfast.BallotNotOpen
+	}
+	b := m.state.ballotOf(e, e.phaseIndex)
+	isNew := b == nil
+	if isNew {
+		b = newBallot(e.id, e.currentPhase().BallotKey(), m.hashSeed)
+	}
+	slot := b.entries.findBuyer(c.Buyer)
+	if b.state != holdfast.BallotOpen || slot == 0 && c.Entry.IsZero() {
+		return holdfast.BallotNotOpen
+	}
+	if outcome := m.checkEntry(e, b, slot, c); outcome != holdfast.OK {
+		return outcome
+	}
+
+	if isNew {
+		e.ballots = append(slices.Clip(e.ballots), b)
+		m.listBallots()
+	}
+	wish := b.storeWish(e, c)
+	if slot != 0 {
+		b.entries.setWish(slot, &wish)
+		return holdfast.OK
+	}
+	b.entries.add(ballotEntry{Buyer: c.Buyer, ID: c.Entry, Mail: mailPrefix(c.MailHash[:])}, &wish, c.Person)
+	return holdfast.OK
+}
+
+func newBallot(host holdfast.EventID, key eventspec.BallotKey, hashSeed uint64) *ballot {
+	return &ballot{host: host, key: key, state: holdfast.BallotOpen, entries: ballotEntries{hashSeed: hashSeed}}
+}
+
+// checkEntry returns OK if the buyer could hold such a wish in this phase, were the seats free. slot is their entry, or 0.
+func (m *Machine) checkEntry(e *event, b *ballot, slot uint32, c *command.EnterBallot) holdfast.Outcome {
+	if outcome := m.checkEntryCode(e, b, slot, c.Code); outcome != holdfast.OK {
+		return outcome
+	}
+	w := &c.Wish
+	count := uint32(w.TicketCount())
+	isFull := slot == 0 && b.entries.Len() >= m.limit(holdfast.BallotEntriesMax) ||
+		len(b.sections)+b.newSections(w) > holdfast.BallotSectionsMax ||
+		b.entries.Len() == 0 && len(e.ballots) >= ballotsPerEventMax
+	switch {
+	case !m.isPossibleWish(e, b, w):
+		return holdfast.SelectionInvalid
+	case count > uint32(e.rules.SeatsPerHold):
+		return holdfast.HoldTooLarge
+	case count > e.remainingLimit(m.ticketsInShow(e, c.Buyer)):
+		return holdfast.BuyerOverLimit
+	case isFull:
+		return holdfast.BallotFull
+	case int(w.Wheelchairs) > e.spacesPerOrder():
+		return holdfast.WheelchairLimit
+	case w.Wheelchairs > 0 && !w.AllowSplit && int(w.Count) > int(w.Wheelchairs)*(1+eventspec.CompanionsPerSpaceMax):
+		return holdfast.CompanionAlone
+	}
+	return holdfast.OK
+}
+
+// checkEntryCode returns OK if the phase's audience includes the buyer. As in a waiting room, a code gives as many entries as it
+// has uses left.
+func (m *Machine) checkEntryCode(e *event, b *ballot, slot uint32, code holdfast.AccessCode) holdfast.Outcome {
+	codeSlot, outcome := m.checkAccess(e, holdfast.Public, code, 0)
+	if outcome != holdfast.OK || codeSlot == 0 {
+		return outcome
+	}
+	found := m.codeOfShow(e, codeSlot)
+	others := b.entries.byCode[code]
+	if slot != 0 && b.entries.wish(slot).code == code {
+		others--
+	}
+	switch {
+	case len(found.Seats) > 0:
+		return holdfast.CodeInvalid
+	case found.UsesMax != 0 && found.Uses+others >= found.UsesMax:
+		return holdfast.CodeUsedUp
+	}
+	return holdfast.OK
+}
+
+// isPossibleWish reports whether the wish's dates take part in the ballot, and some date has each thing that it names.
+func (m *Machine) isPossibleWish(e *event, b *ballot, w *holdfast.BallotWish) bool {
+	var dates []*event
+	for _, id := range w.Dates {
+		date := m.event(id)
+		if date == nil || date != e && !slices.Contains(e.otherDates, date.index) || !date.takesPartIn(&b.key) ||
+			date.saleState == holdfast.SaleClosed {
+			return false
+		}
+		dates = append(dates, date)
+	}
+	if w.OrAnyDate {
+		dates = m.state.datesInBallot(e, &b.key)
+	} else if len(dates) == 0 {
+		dates = []*event{e}
+	}
+	hasSection := func(name string, onlyStanding bool) bool {
+		return slices.ContainsFunc(dates, func(date *event) bool {
+			s := findSection(date.spec, name)
+			return s != holdfast.AnySection && (!onlyStanding || date.spec.Sections[s].General())
+		})
+	}
+	hasSpaces := func(date *event) bool { return date.spec.Accessible.Allocation != holdfast.Public }
+	return (w.Wheelchairs == 0 || slices.ContainsFunc(dates, hasSpaces)) &&
+		!slices.ContainsFunc(w.Sections, func(name string) bool { return !hasSection(name, false) }) &&
+		!slices.ContainsFunc(w.Tickets, func(t holdfast.BallotTickets) bool { return !hasSection(t.Section, true) })
+}
+
+// findSection returns the section with tickets that has this name, or else AnySection.
+func findSection(spec *eventspec.Spec, name string) holdfast.SectionIndex {
+	for i := range spec.Sections {
+		if s := holdfast.SectionIndex(i); spec.Sections[i].Name == name && !spec.IsExtra(s) {
+			return s
+		}
+	}
+	return holdfast.AnySection
+}
+
+// leaveBallot withdraws a buyer's entry.
+func (m *Machine) leaveBallot(c *command.LeaveBallot) holdfast.Outcome {
+	e := m.event(c.Event)
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+
+	if b := m.state.ballotOf(e, e.spec.BallotPhaseAt(m.state.wallMs)); b != nil {
+		m.withdrawEntry(b, b.entries.findBuyer(c.Buyer))
+	}
+	return holdfast.OK
+}
+
+// withdrawEntry deletes an entry. After the close it deletes only its personal data, because the record has the rest. It does
+// nothing if slot is 0.
+func (m *Machine) withdrawEntry(b *ballot, slot uint32) {
+	switch {
+	case slot == 0:
+	case b.state != holdfast.BallotOpen:
+		b.erasePerson(slot)
+		if entry := b.entries.Edit(slot); entry.State == entryWaiting {
+			entry.State = entryWithdrawn
+			b.withdrawn++
+		}
+	case b.entries.Len() > 1:
+		b.entries.remove(slot)
+	default: // the organizer may change the phase again
+		host := m.event(b.host)
+		host.ballots = slices.DeleteFunc(slices.Clone(host.ballots), func(other *ballot) bool { return other == b })
+		m.listBallots()
+	}
+}
+
+// erasePerson deletes an entry's address, and its code unless the first allocation still needs that.
+func (b *ballot) erasePerson(slot uint32) {
+	wish := b.entries.wish(slot)
+	if !b.isSealing() || b.key.Audience == eventspec.ForAddresses {
+		wish.code = holdfast.AccessCode{}
+	}
+	b.entries.setData(slot, wish, nil)
+	b.entries.Edit(slot).Mail = mailPrefix{}
+}
+
+// findBallotEntry returns the ballot and the slot of the entry with an id; nil if there is none.
+func (m *Machine) findBallotEntry(id holdfast.HoldID) (*ballot, uint32) {
+	if e := m.event(id.Event()); e != nil && id.IsBallotEntry() {
+		for _, b := range m.state.ballotsOfShow(e) {
+			if slot := b.entries.findID(id); slot != 0 {
+				return b, slot
+			}
+		}
+	}
+	return nil, 0
+}
+
+// mailsPerMinuteDefault is half of what an ordinary Stripe account takes.
+const mailsPerMinuteDefault = 600
+
+// drawBallot fixes the seed of a sealed ballot. The following steps shuffle its entries, and give them seats.
+func (m *Machine) drawBallot(c *command.DrawBallot) holdfast.Outcome {
+	e := m.event(c.Event)
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+	b := m.state.ballotOf(e, e.phaseIndex)
+	isPaused := func(date *event) bool { return date.saleState == holdfast.SalePaused }
+	switch {
+	case b != nil && b.drawnMs != 0:
+		return holdfast.OK
+	case b != nil && (m.state.pausedAfterRestore || slices.ContainsFunc(m.state.datesInBallot(e, &b.key), isPaused)):
+		return holdfast.EventPaused
+	case b == nil || b.state != holdfast.BallotSealed:
+		return holdfast.BallotNotOpen
+	case b.roundNumber() == 0 && m.state.wallMs < b.drawAtMs():
+		return holdfast.BeaconPending
+	case c.Beacon.Round != b.roundNumber(), b.roundNumber() == 0 && !c.Beacon.IsZero(),
+		b.roundNumber() != 0 && !draw.ValidRound(&b.key.Beacon, &c.Beacon):
+		return holdfast.BeaconInvalid
+	}
+
+	b.round = c.Beacon
+	b.secret = c.Secret
+	b.drawnMs = m.state.wallMs
+	mailsPerMinute := uint32(mailsPerMinuteDefault)
+	if c.OrdersPerMinute > 0 {
+		mailsPerMinute = max(c.OrdersPerMinute/2, 1) // the other half is for other sales, and for retries
+	}
+	b.mailGap = clockFromMs(60_000) / holdfast.Clock(mailsPerMinute)
+	m.setBallotState(b, holdfast.BallotDrawing)
+	return holdfast.OK
+}
+
+// roundNumber returns which round of its beacon a sealed ballot needs, or 0 if it has no beacon.
+func (b *ballot) roundNumber() uint64 {
+	return draw.RoundFor(&b.key.Beacon, b.sealedMs+int64(b.key.DrawDelayMs))
+}
+
+// drawAtMs returns the wall-clock time from which a sealed ballot can be drawn.
+func (b *ballot) drawAtMs() int64 {
+	if round := b.roundNumber(); round != 0 {
+		return b.key.Beacon.RoundTimeMs(round)
+	}
+	return b.sealedMs + int64(b.key.DrawDelayMs)
+}
+
+// seed returns the seed of a ballot whose draw has begun.
+func (b *ballot) seed() draw.Hash {
+	round := &b.round
+	if round.IsZero() {
+		round = nil
+	}
+	return draw.Seed(b.secret, b.digest, uint32(b.order.Len()), round)
+}
+
+// advanceBallots closes, abandons or ends the ballots of the event's show, if their time or the state of its dates says so.
+func (m *Machine) advanceBallots(e *event) {
+	if !e.hasBallotPhase {
+		return
+	}
+	for _, b := range m.state.ballotsOfShow(e) {
+		if b.ended {
+			continue
+		}
+		dates := slices.DeleteFunc(m.state.datesInBallot(e, &b.key), func(date *event) bool {
+			return date.saleState == holdfast.SaleClosed
+		})
+		isInPhase := func(date *event) bool { return date.spec.PhaseAt(m.state.wallMs) == date.spec.PhaseOfBallot(&b.key) }
+		switch {
+		case b.state < holdfast.BallotDrawing && !slices.ContainsFunc(dates, isInPhase):
+			b.ended = true
+			b.halls = nil
+			b.hashState = nil
+			m.setBallotState(b, holdfast.BallotAbandoned)
+		case b.state == holdfast.BallotOpen && m.state.wallMs >= b.key.ClosesMs:
+			m.closeBallot(b, dates)
+		case b.state == holdfast.BallotDecided && len(dates) == 0:
+			b.ended = true
+		}
+	}
+}
+
+// setBallotState changes the state, and tells the watchers of the ballot's dates.
+func (m *Machine) setBallotState(b *ballot, to holdfast.BallotState) {
+	b.state = to
+	b.entries.byCode = nil
+	for _, date := range m.state.datesInBallot(m.event(b.host), &b.key) {
+		m.publishEventChange(date)
+	}
+}
+
+// checkBallots refuses an update that would change what entrants were told, or a sealed hall.
+func (m *Machine) checkBallots(e *event, u *update) *explanation {
+	old := e.spec
+	next := &u.next
+	for _, b := range m.state.ballotsOfShow(e) {
+		if !e.takesPartIn(&b.key) || b.state == holdfast.BallotAbandoned {
+			continue
+		}
+		if next.PhaseOfBallot(&b.key) < 0 {
+			return conflict("phases", "people have entered the ballot of %q: keep its opening, its close, its draw and its audience",
+				old.Phases[old.PhaseOfBallot(&b.key)].Name)
+		}
+		for i := range old.Sections {
+			name := old.Sections[i].Name
+			isRenamed := i >= len(next.Sections) || next.Sections[i].Name != name
+			if _, isWished := b.sectionByName[name]; isWished && isRenamed && !b.ended {
+				return conflict("sections", "entries of the ballot ask for %q: keep its name", name)
+			}
+		}
+	}
+	if m.state.isSealed(e) && !eventspec.Equal(sealedParts(old), sealedParts(next)) {
+		return hallSealed("sections")
+	}
+	return nil
+}
+
+// sealedParts returns a spec with only the parts to which a sealed hall's seats and codes refer.
+func sealedParts(s *eventspec.Spec) eventspec.Spec {
+	parts := eventspec.Spec{Sections: s.Sections, Allocations: s.Allocations, Accessible: s.Accessible, Tiers: s.Tiers,
+		Prices: s.Prices, Days: s.Days, Currency: s.Currency}
+	for i := range s.Phases {
+		parts.Phases = append(parts.Phases, eventspec.Phase{Name: s.Phases[i].Name})
+	}
+	return parts
+}
+
+func hallSealed(field string) *explanation {
+	return conflict(field, "the ballot has closed, and is not drawn yet: change seats, prices and phases after its result")
+}
+
+// usesBallot reports whether the event takes part in a ballot that has entries.
+func (m *Machine) usesBallot(e *event) bool {
+	return slices.ContainsFunc(m.state.ballotsOfShow(e), func(b *ballot) bool { return e.takesPartIn(&b.key) })
+}
+
+// hasBusyBallot reports whether the event stores a ballot that still has work to do, or is too large for an export.
+func (e *event) hasBusyBallot() bool {
+	return slices.ContainsFunc(e.ballots, func(b *ballot) bool { return !b.isFinished() || b.entries.Len() > moveRecordsMax })
+}

@@ -1,0 +1,318 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/seating"
+)
+
+// This file finds seats for a ballot's entries, as for any wish, and holds them like a mailed offer of the waitlist. The first
+// allocation searches the sealed halls. Afterwards, seats that become free start a pass through the entries that still wait.
+
+// An entrySearch looks for the seats of entries, within one step.
+type entrySearch struct {
+	machine *Machine
+	ballot  *ballot
+	dates   []searchedDate
+	steps   int // used so far
+
+	// Scratch memory, reused for each entry.
+	entrySteps int // that the current entry's searches have taken
+	selections []command.SeatSelection
+	wish       command.Wish
+}
+
+type searchedDate struct {
+	event    *event
+	hall     *event // the sealed copy, or else event itself
+	sections []holdfast.SectionIndex
+	// wasPublic is set in a later phase. It says for each allocation whether the ballot sold its seats.
+	wasPublic []bool
+}
+
+// sectionNumbers has the number that each of ballot.sections has in a spec, or AnySection if the spec lacks it.
+type sectionNumbers struct {
+	spec    *eventspec.Spec
+	numbers []holdfast.SectionIndex
+}
+
+func (s *entrySearch) addDate(e, hall *event) *searchedDate {
+	b := s.ballot
+	known := b.sectionsOf[e.id]
+	if known == nil || known.spec != hall.spec {
+		known = &sectionNumbers{spec: hall.spec}
+		if b.sectionsOf == nil {
+			b.sectionsOf = map[holdfast.EventID]*sectionNumbers{}
+		}
+		b.sectionsOf[e.id] = known
+	}
+	for _, name := range b.sections[len(known.numbers):] {
+		known.numbers = append(known.numbers, findSection(hall.spec, name))
+	}
+	s.dates = append(s.dates, searchedDate{event: e, hall: hall, sections: known.numbers})
+	return &s.dates[len(s.dates)-1]
+}
+
+// firstDate calls fits with the index in s.dates of each date of a wish, in order of preference. It returns the first that fits,
+// or nil. All searches of one entry share one seating.StepsMax.
+func (s *entrySearch) firstDate(w *entryWish, fits func(i int) bool) (found *searchedDate) {
+	s.entrySteps = 0
+	for _, id := range w.dates {
+		i := slices.IndexFunc(s.dates, func(d searchedDate) bool { return d.event.id == id })
+		if found == nil && i >= 0 && fits(i) {
+			found = &s.dates[i]
+		}
+	}
+	for i := 0; found == nil && w.orAnyDate && i < len(s.dates); i++ {
+		if !slices.Contains(w.dates, s.dates[i].event.id) && fits(i) {
+			found = &s.dates[i]
+		}
+	}
+	s.steps += s.entrySteps + len(s.dates)
+	return found
+}
+
+// plan reports whether a date has seats for a wish. If so, they are in Machine.plan.
+func (s *entrySearch) plan(d *searchedDate, buyer holdfast.BuyerID, w *entryWish, code uint32) bool {
+	requested := holdfast.Public
+	if w.wheelchairs > 0 {
+		requested = d.hall.spec.Accessible.Allocation
+	}
+	if !s.selectOn(d, w) || !d.hall.validSelections(requested, s.selections) {
+		return false
+	}
+	p := s.machine.beginPlan(d.hall, buyer, 0, code, requested)
+	p.steps = s.entrySteps
+	outcome := s.machine.planSelections(d.hall, s.selections)
+	s.entrySteps = p.steps
+	return outcome == holdfast.OK
+}
+
+// selectOn writes a wish into s.selections, with the numbers of a date. It returns false if the date has none of its sections.
+func (s *entrySearch) selectOn(d *searchedDate, w *entryWish) bool {
+	s.selections = s.selections[:0]
+	for _, kind := range w.tickets {
+		s.selections = append(s.selections,
+			command.SeatSelection{Kind: command.SelectGeneral, Section: d.sections[kind.section], Count: kind.count})
+	}
+	if len(w.tickets) > 0 {
+		return true
+	}
+	s.wish = command.Wish{Sections: s.wish.Sections[:0], PriceMaxMinor: w.priceMaxMinor, Wheelchairs: w.wheelchairs}
+	for _, section := range w.sections {
+		if number := d.sections[section]; number != holdfast.AnySection {
+			s.wish.Sections = append(s.wish.Sections, number)
+		}
+	}
+	if w.orAnywhere || len(w.sections) == 0 {
+		s.wish.Sections = append(s.wish.Sections, holdfast.AnySection)
+	}
+	s.selections = append(s.selections,
+		command.SeatSelection{Kind: command.SelectWish, Count: w.count, Adjacent: !w.allowSplit, Wish: &s.wish})
+	return len(s.wish.Sections) > 0
+}
+
+// award gives the entry at an index of ballot.order its seats of the first allocation, if there are any. The result depends on
+// nothing but the record. Only whether the seats are then offered depends on what has happened since the close.
+func (s *entrySearch) award(index uint32) {
+	m := s.machine
+	b := s.ballot
+	slot := *b.order.At(index)
+	entry := *b.entries.At(slot)
+	w := b.entries.wish(slot)
+	d := s.firstDate(w, func(i int) bool {
+		code := uint32(0)
+		if len(w.terms) > 0 && !w.terms[i].mayBuy {
+			return false
+		} else if len(w.terms) > 0 && w.terms[i].usesCode {
+			code = m.state.accessCodes.Find(s.dates[i].event.index, w.code)
+		}
+		return s.plan(&s.dates[i], entry.Buyer, w, code)
+	})
+	if d == nil {
+		return
+	}
+	b.winners++
+	for _, unit := range m.plan.units {
+		d.hall.units.Award(unit)
+		b.awards.Grow(b.awards.Len() + 1)
+		*b.awards.Edit(uint32(b.awards.Len() - 1)) = awardedSeat{index, d.event.id, unit}
+	}
+	if entry.State == entryWaiting && m.mayOffer(d.event, &entry, m.plan.tickets) && m.planStillHolds(d.event) {
+		hold := m.state.holds.Edit(s.offer(d.event, slot, entryWon))
+		hold.TermsVersion = min(hold.TermsVersion, d.hall.termsVersion)
+	}
+}
+
+// planStillHolds reports whether m.plan, which was made in an event's sealed hall, can be carried out in the event.
+func (m *Machine) planStillHolds(e *event) bool {
+	p := &m.plan
+	if p.code != 0 {
+		if code := m.codeOfShow(e, p.code); code.UsedUp() {
+			return false
+		}
+	}
+	isTaken := func(u holdfast.SeatIndex) bool { return e.units.State(u) != holdfast.Free }
+	return e.saleState != holdfast.SaleClosed && !slices.ContainsFunc(p.units, isTaken) &&
+		e.units.CheckDays(p.units, nil) == holdfast.OK
+}
+
+// mayOffer reports whether the buyer of an entry may have a new hold with this many tickets on a date.
+func (m *Machine) mayOffer(e *event, entry *ballotEntry, tickets uint32) bool {
+	id := entry.ID.BallotOffer(e.id)
+	state, queued := m.queueStateOf(m.findBuyer(e, entry.Buyer))
+	return !m.isIDInUse(id) && !m.hasOpenHold(e, entry.Buyer) && !(queued && isFinal(state)) &&
+		tickets <= e.remainingLimit(m.ticketsInShow(e, entry.Buyer))
+}
+
+// offer holds the seats of Machine.plan for an entry, and returns the hold's slot. The mail waits for its turn, so that the
+// checkouts do not all reach the payment provider at once, and the time to pay begins with it.
+func (s *entrySearch) offer(e *event, slot uint32, state entryState) uint32 {
+	m := s.machine
+	b := s.ballot
+	entry := b.entries.Edit(slot)
+	entry.State = state
+	entry.Date = e.id
+	b.offers++
+	mailAt := max(b.nextMailAt, m.state.clock)
+	b.nextMailAt = mailAt + b.mailGap
+	m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationBallotOffer, Offer: entry.ID,
+		Event: m.event(b.host).index, NotBefore: mailAt, BlocksSeats: true, State: holdfast.EffectPending})
+
+	buyerSlot := m.findBuyer(e, entry.Buyer)
+	if buyerSlot == 0 {
+		buyerSlot = m.addBuyer(e, entry.Buyer)
+	}
+	rules := &e.spec.Phases[e.spec.PhaseOfBallot(&b.key)].Ballot
+	mailAtMs := m.state.wallMs + m.state.clock.Until(mailAt).Milliseconds()
+	s.steps += 2 * holdSteps
+	return m.addOfferedHold(e, entry.ID.BallotOffer(e.id), buyerSlot, mailAt+clockFromMs(e.offerMsAt(mailAtMs, rules.PayWithin())))
+}
+
+// entryAccess returns the slot of the access code that an entry uses on a date now, or 0, and whether it may buy there.
+func (m *Machine) entryAccess(e *event, code holdfast.AccessCode) (slot uint32, mayBuy bool) {
+	slot, outcome := m.checkAccess(e, holdfast.Public, code, 0)
+	if outcome != holdfast.OK || slot != 0 && len(m.state.accessCodes.At(slot).Seats) > 0 {
+		return 0, e.audience == eventspec.ForEveryone
+	}
+	return slot, true
+}
+
+// isOffering reports whether a pass through the waiting entries is under way.
+func (b *ballot) isOffering() bool {
+	return b.state == holdfast.BallotDecided && !b.ended && int(b.next.offer) < b.order.Len()
+}
+
+// getsSeatsOf reports whether a decided ballot's entries are offered an event's free seats now: in the ballot's own phase, and in
+// later ones for everyone that are no ballots.
+func (b *ballot) getsSeatsOf(e *event) bool {
+	phase := e.spec.PhaseOfBallot(&b.key)
+	if phase < 0 || b.state != holdfast.BallotDecided || b.ended || e.saleState != holdfast.SaleOpen {
+		return false
+	}
+	return e.phaseIndex == phase || e.phaseIndex > phase && !e.inBallotPhase && e.audience == eventspec.ForEveryone
+}
+
+// restartBallotOffers begins the passes of the event's ballots anew, because it may have seats for an entry that they have passed.
+// unit is that whose change is the reason, or NoSeat.
+func (m *Machine) restartBallotOffers(e *event, unit holdfast.SeatIndex) {
+	for _, b := range m.state.ballotsOfShow(e) {
+		if !b.getsSeatsOf(e) || b.next.offer == b.next.firstWaiting {
+			continue
+		}
+		date := searchedDate{event: e, wasPublic: b.publicIfOver(e)}
+		if unit == NoSeat || !e.units.IsExtra(unit) && !date.isKeptForLaterPhase(unit) {
+			b.next.offer = b.next.firstWaiting
+		}
+	}
+}
+
+// publicIfOver returns searchedDate.wasPublic for an event.
+func (b *ballot) publicIfOver(e *event) []bool {
+	if e.inBallotPhase {
+		return nil
+	}
+	return publicAllocationsAt(e.spec, b.lastEntryMs())
+}
+
+// offerToBallots lets the first waiting entries have an event's free seats before anyone else can take them. It reports whether
+// a pass goes on, for which the ordinary waitlist must wait.
+func (m *Machine) offerToBallots(e *event) (goesOn bool) {
+	for _, b := range m.state.ballotsOfShow(e) {
+		if !goesOn && b.isOffering() && b.getsSeatsOf(e) {
+			if m.searches.withheld(e) == 0 {
+				m.searches.add(e, m.continueOffers(b, seating.StepsMax/4))
+			}
+			goesOn = b.isOffering()
+		}
+	}
+	return goesOn
+}
+
+// continueOffers offers free seats to the next waiting entries, until it has used a budget. It returns the steps that it took.
+func (m *Machine) continueOffers(b *ballot, budget int) int {
+	if !b.isOffering() {
+		return 0
+	}
+	search := entrySearch{machine: m, ballot: b}
+	dates := m.state.datesInBallot(m.event(b.host), &b.key)
+	for _, date := range dates {
+		if b.getsSeatsOf(date) && date.units.Total()[holdfast.Free] > 0 {
+			search.addDate(date, date).wasPublic = b.publicIfOver(date)
+		}
+	}
+	if len(search.dates) == 0 {
+		b.next.offer = uint32(b.order.Len())
+	}
+	for ; b.isOffering() && search.steps < budget; b.next.offer++ {
+		slot := *b.order.At(b.next.offer)
+		search.steps += entrySteps
+		if b.entries.At(slot).State == entryWaiting {
+			search.offerFreeSeats(slot)
+		}
+		if b.next.offer == b.next.firstWaiting && b.entries.At(slot).State != entryWaiting {
+			b.next.firstWaiting++
+		}
+	}
+	for _, date := range dates {
+		if !b.isOffering() && len(date.waitlist) > 0 {
+			m.queueOffers(date)
+		}
+	}
+	return search.steps
+}
+
+// publicAllocationsAt says for each allocation whether its seats are on public sale at a time.
+func publicAllocationsAt(spec *eventspec.Spec, ms int64) []bool {
+	isPublic := make([]bool, 1+len(spec.Allocations))
+	isPublic[holdfast.Public] = true
+	for a, soldAs := range spec.AllocationsAt(ms) {
+		isPublic[a] = soldAs == holdfast.Public
+	}
+	return isPublic
+}
+
+// offerFreeSeats offers a waiting entry the best seats that fit its wish now, if there are any.
+func (s *entrySearch) offerFreeSeats(slot uint32) {
+	m := s.machine
+	entry := *s.ballot.entries.At(slot)
+	w := s.ballot.entries.wish(slot)
+	found := s.firstDate(w, func(i int) bool {
+		d := &s.dates[i]
+		code, mayBuy := m.entryAccess(d.event, w.code)
+		return mayBuy && s.plan(d, entry.Buyer, w, code) && !slices.ContainsFunc(m.plan.units, d.isKeptForLaterPhase) &&
+			m.mayOffer(d.event, &entry, m.plan.tickets)
+	})
+	if found != nil {
+		s.offer(found.event, slot, entryOffered)
+	}
+}
+
+// isKeptForLaterPhase reports whether a seat has gone on public sale only after the ballot.
+func (d *searchedDate) isKeptForLaterPhase(u holdfast.SeatIndex) bool {
+	units := &d.event.units
+	return d.wasPublic != nil && units.Allocation(u) == holdfast.Public && !d.wasPublic[units.SpecAllocation(u)]
+}

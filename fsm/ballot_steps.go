@@ -1,0 +1,271 @@
+package fsm
+
+import (
+	"crypto/sha256"
+	"encoding"
+	"hash"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/state/invariant"
+	"github.com/holdfast-db/holdfast/internal/state/seating"
+)
+
+// This file does the work that follows a ballot's close: the seal, the draw, and later the offers of returned seats, the mails to
+// those without seats, and the erasure. After the commands of a log entry, one ballot of the shard gets one step of a few
+// milliseconds. All progress is in the state, so a new leader continues where the old one stopped.
+//
+// The seal and the draw are urgent: the leader writes one log entry after the other until they are done. The rest goes at the pace
+// of the hold clock's ticks.
+
+// The budget of a step, and what its parts cost, in the unit of seating.StepsMax.
+const (
+	ballotStepsMax = 2 * seating.StepsMax
+	entrySteps     = 64  // to read or hash an entry
+	lookupSteps    = 8   // to find a buyer or a code on one date
+	hallUnitSteps  = 16  // to copy and describe a seat
+	holdSteps      = 512 // to make a hold, or an effect
+)
+
+const (
+	// backgroundGapMs is the least time between two steps of a ballot that are not urgent.
+	backgroundGapMs = 50
+	// lostMailsMax is how many mails to entrants without seats an event has in the outbox, so that they delay no receipts.
+	lostMailsMax = 256
+)
+
+// listBallots computes Machine.ballots.
+func (m *Machine) listBallots() {
+	m.ballots = nil
+	for _, e := range m.state.events {
+		for _, b := range e.ballots {
+			if !b.isFinished() {
+				m.ballots = append(m.ballots, b)
+			}
+		}
+	}
+}
+
+// isFinished reports whether the ballot has ended, and all its addresses are erased.
+func (b *ballot) isFinished() bool { return b.ended && int(b.next.erase) == b.entries.Slots() }
+
+func (b *ballot) isUrgent() bool {
+	return b.state == holdfast.BallotClosed || b.state == holdfast.BallotDrawing
+}
+
+// hasUrgentBallot reports whether the leader should write the next log entry at once.
+func (m *Machine) hasUrgentBallot() bool {
+	return !m.state.pausedAfterRestore && slices.ContainsFunc(m.ballots, (*ballot).isUrgent)
+}
+
+// hasWork reports whether a step would get a ballot of m.ballots further.
+func (m *Machine) hasWork(b *ballot) bool {
+	return !m.state.pausedAfterRestore && (b.isUrgent() || b.ended || b.isOffering() || m.mayMailLosers(b))
+}
+
+// continueBallots gives a step to the ballot with work that has waited longest for one.
+func (m *Machine) continueBallots() {
+	var b *ballot
+	for _, other := range m.ballots {
+		isDue := other.isUrgent() || other.steppedAt+clockFromMs(backgroundGapMs) <= m.state.clock
+		if isDue && m.hasWork(other) && (b == nil || other.steppedAt < b.steppedAt) {
+			b = other
+		}
+	}
+	if b == nil {
+		return
+	}
+	b.steppedAt = m.state.clock
+	switch {
+	case b.ended:
+		m.eraseEntrants(b)
+	case b.state == holdfast.BallotClosed:
+		m.continueSeal(b)
+	case b.state == holdfast.BallotDrawing:
+		m.continueDraw(b)
+	default:
+		m.continueOffers(b, ballotStepsMax)
+		m.mailLosers(b)
+	}
+	m.makeWaitlistOffers()
+}
+
+// closeBallot takes no more entries, and begins the record with the given dates.
+func (m *Machine) closeBallot(b *ballot, dates []*event) {
+	for _, date := range dates {
+		b.sealedDates = append(b.sealedDates, date.id)
+	}
+	b.head = [][]byte{ballotLine(dates[0].spec, &b.key)}
+	digest := sha256.New()
+	digest.Write(b.head[0])
+	b.saveHash(digest)
+	m.setBallotState(b, holdfast.BallotClosed)
+}
+
+func (b *ballot) saveHash(digest hash.Hash) {
+	var err error
+	b.hashState, err = digest.(encoding.BinaryMarshaler).MarshalBinary()
+	invariant.Require(err == nil, "the state of a hash cannot be saved: %v", err)
+}
+
+// resumeHash returns the hash of the record's lines so far. It fails only for a damaged snapshot.
+func (b *ballot) resumeHash() (hash.Hash, error) {
+	digest := sha256.New()
+	return digest, digest.(encoding.BinaryUnmarshaler).UnmarshalBinary(b.hashState)
+}
+
+// continueSeal writes the next halls and entries into the record. After the last, it publishes the digest.
+func (m *Machine) continueSeal(b *ballot) {
+	digest, err := b.resumeHash()
+	invariant.Require(err == nil, "the hash of a ballot's record cannot be resumed: %v", err)
+	dates := m.sealedEvents(b)
+	steps := 0
+	for len(b.halls) < len(dates) && steps < ballotStepsMax {
+		date := dates[len(b.halls)]
+		hall := &event{spec: date.spec, termsVersion: date.termsVersion}
+		hall.units = date.units.Sealed(date.spec.EndedTiers(b.lastEntryMs()))
+		hall.prepareHall(date.id, b.lastEntryMs())
+		line := dateLine(hall)
+		digest.Write(line)
+		b.halls = append(b.halls, hall)
+		b.head = append(b.head, line)
+		steps += hallUnitSteps * hall.units.Len()
+	}
+	lines := newEntryLines(b)
+	for len(b.halls) == len(dates) && int(b.next.seal) < b.entries.Slots() && steps < ballotStepsMax {
+		b.next.seal++
+		steps += entrySteps
+		if slot := b.next.seal; b.entries.Has(slot) {
+			m.sealEntry(b, dates, slot)
+			digest.Write(lines.entry(slot))
+			steps += entrySteps + 3*lookupSteps*len(dates)
+		}
+	}
+	if len(b.halls) < len(dates) || int(b.next.seal) < b.entries.Slots() {
+		b.saveHash(digest)
+		return
+	}
+	b.sealedMs = m.state.wallMs
+	digest.Write(b.sealLine())
+	digest.Sum(b.digest[:0])
+	b.hashState = nil
+	m.setBallotState(b, holdfast.BallotSealed)
+}
+
+// lastEntryMs returns the last instant at which the ballot took entries. Its prices and allocations are those of that instant.
+func (b *ballot) lastEntryMs() int64 { return b.key.ClosesMs - 1 }
+
+func (m *Machine) sealedEvents(b *ballot) (dates []*event) {
+	for _, id := range b.sealedDates {
+		dates = append(dates, m.event(id))
+	}
+	return dates
+}
+
+// prepareHall derives the fields that a search for seats needs, for a sealed copy of an event.
+func (e *event) prepareHall(id holdfast.EventID, atMs int64) {
+	e.id = id
+	e.sealedAtMs = atMs
+	e.phaseIndex = e.spec.PhaseAt(atMs)
+	e.setRules()
+	e.hasBallotPhase = false  // the copy itself is not sealed off
+	e.rules.SeatsPerBuyer = 0 // see ballotEntry.Excluded
+	e.units.SetSpec(e.spec, e.spec.AllocationsAt(atMs))
+}
+
+// sealEntry gives an entry its place in the record, and fixes all else on which its seats depend.
+func (m *Machine) sealEntry(b *ballot, dates []*event, slot uint32) {
+	b.order.Grow(b.order.Len() + 1)
+	*b.order.Edit(uint32(b.order.Len() - 1)) = slot
+	data := b.entries.data(slot)
+	wish := &data.wish
+	buyer := b.entries.At(slot).Buyer
+	tickets := m.ticketsInShow(dates[0], buyer)
+	for _, date := range dates {
+		if wish.ticketCount() > date.remainingLimit(tickets) || m.hasOpenHold(date, buyer) {
+			b.entries.Edit(slot).Excluded = true
+		}
+	}
+	if wish.code == (holdfast.AccessCode{}) && b.key.Audience == eventspec.ForEveryone {
+		return
+	}
+	for i, date := range dates {
+		code, mayBuy := m.entryAccess(date, wish.code)
+		terms := entryTerms{mayBuy: mayBuy, usesCode: code != 0}
+		if code != 0 {
+			terms.pool = m.allocationFor(b.halls[i], holdfast.Public, code)
+			terms.allocation = m.state.accessCodes.At(code).Allocation
+			terms.priceType = m.state.accessCodes.At(code).PriceType
+		}
+		wish.terms = append(wish.terms, terms)
+	}
+	b.entries.setData(slot, wish, data.person)
+}
+
+// continueDraw gives the next positions to entries, and to each the best seats of the sealed halls that fit its wish.
+func (m *Machine) continueDraw(b *ballot) {
+	search := entrySearch{machine: m, ballot: b}
+	for i, date := range m.sealedEvents(b) {
+		search.addDate(date, b.halls[i])
+	}
+	seed := b.seed()
+	count := uint32(b.order.Len())
+	for ; b.next.draw < count && search.steps < ballotStepsMax; b.next.draw++ {
+		index := b.next.draw
+		partner := draw.SwapPartner(&seed, index, count)
+		slot := *b.order.At(partner)
+		*b.order.Edit(partner) = *b.order.At(index)
+		*b.order.Edit(index) = slot
+		b.entries.Edit(slot).Position = index + 1
+		search.steps += entrySteps
+		if !b.entries.At(slot).Excluded {
+			search.award(index)
+		}
+	}
+	if b.next.draw < count {
+		return
+	}
+	b.halls = nil
+	b.decidedMs = m.state.wallMs
+	m.setBallotState(b, holdfast.BallotDecided)
+	m.advanceBallots(m.event(b.host))
+}
+
+// mayMailLosers reports whether entries without seats are still to be told so, and the outbox has room for their mails.
+func (m *Machine) mayMailLosers(b *ballot) bool {
+	return b.state == holdfast.BallotDecided && int(b.next.mail) < b.order.Len() && m.event(b.host).lostMailCount < lostMailsMax
+}
+
+// countLostMail keeps event.lostMailCount up to date.
+func (m *Machine) countLostMail(effect *effectRecord, change int) {
+	if effect.Reason == holdfast.NotificationBallotLost && effect.State == holdfast.EffectPending {
+		m.state.events[effect.Event].lostMailCount += change
+	}
+}
+
+// mailLosers tells the next entries that are still waiting that they have won no seats.
+func (m *Machine) mailLosers(b *ballot) {
+	for steps := 0; m.mayMailLosers(b) && steps < ballotStepsMax; steps += entrySteps {
+		entry := b.entries.At(*b.order.At(b.next.mail))
+		b.next.mail++
+		if entry.State == entryWaiting {
+			m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationBallotLost, Offer: entry.ID,
+				Event: m.event(b.host).index, State: holdfast.EffectPending})
+		}
+	}
+}
+
+// eraseEntrants deletes the next addresses of a ballot that has ended. Frontends then destroy their keys.
+func (m *Machine) eraseEntrants(b *ballot) {
+	for steps := 0; !b.isFinished() && steps < ballotStepsMax; steps += 2 * entrySteps {
+		b.next.erase++
+		if b.entries.Has(b.next.erase) {
+			b.erasePerson(b.next.erase)
+		}
+	}
+	if b.isFinished() {
+		m.listBallots()
+	}
+}

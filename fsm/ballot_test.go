@@ -1,0 +1,378 @@
+package fsm
+
+import (
+	"bytes"
+	"encoding/binary"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+)
+
+const (
+	ballotOpensMs  = 100_000_000
+	ballotClosesMs = 200_000_000
+	generalSaleMs  = 300_000_000
+	payWithinMs    = 20_000
+)
+
+// withBallot gives an event a ballot without a beacon, and a general sale after it.
+func withBallot(spec *eventspec.Spec) {
+	spec.Phases = []eventspec.Phase{
+		{Name: "ballot", Opens: eventspec.LocalTime{UnixMs: ballotOpensMs},
+			Ballot: eventspec.BallotRules{Closes: eventspec.LocalTime{UnixMs: ballotClosesMs}, PayWithinMs: payWithinMs}},
+		{Name: "general", Opens: eventspec.LocalTime{UnixMs: generalSaleMs}},
+	}
+}
+
+// newBallotShard returns a shard whose event takes entries. After each log entry it checks that a restored machine is the same.
+func newBallotShard(t testing.TB, change ...func(*eventspec.Spec)) *shard {
+	s := newShard(t)
+	s.pass(0, ballotOpensMs)
+	s.sale(append([]func(*eventspec.Spec){withBallot}, change...)...)
+	s.applied = func() { s.m = restored(t, snapshot(t, s.m)) }
+	return s
+}
+
+func entrant(n int) (buyer holdfast.BuyerID) {
+	binary.BigEndian.PutUint32(buyer[:], uint32(n))
+	buyer[15] = 0xBA
+	return buyer
+}
+
+func entryID(n int) holdfast.HoldID {
+	buyer := entrant(n)
+	return holdfast.NewBallotEntryID(theEvent, time.Unix(1, 0), [6]byte(buyer[:]))
+}
+
+func enter(n int, wish holdfast.BallotWish) *command.EnterBallot {
+	return &command.EnterBallot{Buyer: entrant(n), Wish: wish, Entry: entryID(n), Person: make([]byte, 165),
+		MailHash: holdfast.MailHash(entrant(n))}
+}
+
+// enterMany makes count entries with the same wish, for the entrants from 1.
+func (s *shard) enterMany(count int, wish holdfast.BallotWish) {
+	var cmds []command.Command
+	for n := 1; n <= count; n++ {
+		cmds = append(cmds, enter(n, wish))
+		if len(cmds) == holdfast.BatchCommandsMax || n == count {
+			for _, r := range s.entry(0, cmds...) {
+				equal(s, "the outcome of an entry", r.Outcome, holdfast.OK)
+			}
+			cmds = nil
+		}
+	}
+}
+
+// finishSteps applies log entries for as long as a leader would write them at once, and returns their number.
+func (s *shard) finishSteps() (entries int) {
+	for ; s.m.hasUrgentBallot(); entries++ {
+		s.pass(1000, 0)
+	}
+	return entries
+}
+
+func (s *shard) seal() {
+	s.pass(0, ballotClosesMs)
+	s.finishSteps()
+}
+
+func (s *shard) decide() {
+	s.seal()
+	s.must(holdfast.OK, &command.DrawBallot{Secret: holdfast.QueueSecret{1}})
+	s.finishSteps()
+}
+
+func (s *shard) ballotStatus(n int) holdfast.BallotStatus {
+	status, err := answerBallotEntry(s.m, &query.Call{Event: theEvent}, query.BallotEntryRequest{Buyer: entrant(n)})
+	if err != nil {
+		s.Fatal(err)
+	}
+	return status
+}
+
+// byPosition returns the numbers of the entrants from 1 to count, in the order of the draw.
+func (s *shard) byPosition(count int) []int {
+	order := make([]int, count)
+	for n := 1; n <= count; n++ {
+		order[s.ballotStatus(n).Entry.Position-1] = n
+	}
+	return order
+}
+
+func (s *shard) entryStates(entrants ...int) string {
+	var states []string
+	for _, n := range entrants {
+		states = append(states, s.ballotStatus(n).Entry.State.String())
+	}
+	return strings.Join(states, " ")
+}
+
+func (s *shard) ballotRecord() (record []byte) {
+	view := s.m.StateViewOf(theEvent)
+	defer view.Release()
+	err := answerBallotRecord(view, &query.Call{Event: theEvent}, query.BallotRequest{}, func(page []byte) error {
+		record = append(record, page...)
+		return nil
+	})
+	if err != nil {
+		s.Fatal(err)
+	}
+	return record
+}
+
+func (s *shard) mailsFor(reason holdfast.NotificationReason) (mails []holdfast.Effect) {
+	for _, x := range s.m.Effects(0, 1<<20) {
+		if x.Reason == reason {
+			mails = append(mails, x)
+		}
+	}
+	return mails
+}
+
+var rowOfLeft = holdfast.BallotWish{Count: 8, Sections: []string{"left"}} // the hall has two of them
+
+func TestUnpaidSeatsOfABallotGoToTheNextEntries(t *testing.T) {
+	s := newBallotShard(t)
+	s.enterMany(5, rowOfLeft)
+	s.must(holdfast.BallotOnly, wantSeats(1, 0))
+	s.decide()
+	s.wait(500)
+	order := s.byPosition(5)
+	equal(t, "the states", s.entryStates(order...), "offered offered waiting waiting waiting")
+	equal(t, "the mails to losers", len(s.mailsFor(holdfast.NotificationBallotLost)), 3)
+	mails := s.mailsFor(holdfast.NotificationBallotOffer)
+	equal(t, "the gap between the winners' mails", mails[1].NotBefore-mails[0].NotBefore, clockFromMs(100))
+	second, _ := s.m.Hold(s.ballotStatus(order[1]).Entry.Offer)
+	equal(t, "the second winner's deadline", second.Deadline, mails[1].NotBefore+clockFromMs(payWithinMs))
+	record := s.ballotRecord()
+
+	s.must(holdfast.OK, &command.LeaveBallot{Buyer: entrant(order[2])})
+	s.must(holdfast.OK, &command.Release{Hold: second.ID, Buyer: entrant(order[1])})
+	equal(t, "the states", s.entryStates(order...), "offered missed withdrawn offered waiting")
+	s.wait(payWithinMs - 400)
+	equal(t, "the states", s.entryStates(order...), "missed missed withdrawn offered offered")
+	if !bytes.Equal(record, s.ballotRecord()) {
+		t.Errorf("the record has changed from\n%s\nto\n%s", record, s.ballotRecord())
+	}
+}
+
+func TestEntryCanChangeUntilTheClose(t *testing.T) {
+	s := newBallotShard(t)
+	s.enterMany(2, rowOfLeft)
+	s.must(holdfast.OK, &command.EnterBallot{Buyer: entrant(1), Wish: holdfast.BallotWish{Count: 3}})
+	s.must(holdfast.OK, &command.LeaveBallot{Buyer: entrant(2)})
+	s.must(holdfast.BallotNotOpen, &command.EnterBallot{Buyer: entrant(2), Wish: rowOfLeft})
+	s.must(holdfast.SelectionInvalid, enter(3, holdfast.BallotWish{Count: 1, Sections: []string{"roof"}}))
+	s.must(holdfast.SelectionInvalid, enter(3, holdfast.BallotWish{Count: 1, Wheelchairs: 1}))
+	s.must(holdfast.HoldTooLarge, enter(3, holdfast.BallotWish{Count: 60}))
+	receipt := s.ballotStatus(1).Entry.Receipt
+	s.seal()
+	s.must(holdfast.BallotNotOpen, enter(3, rowOfLeft))
+	equal(t, "the entries", s.ballotStatus(1).Ballot.Entries, 1)
+	if record := s.ballotRecord(); !bytes.Contains(record, []byte(receipt+"\n")) || !strings.Contains(receipt, `"count":3`) {
+		t.Errorf("the receipt %s is not that of the new wish, or not in the record:\n%s", receipt, record)
+	}
+}
+
+func TestSealedHallStaysAsItIs(t *testing.T) {
+	s := newBallotShard(t)
+	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{4}})
+	s.enterMany(2, rowOfLeft)
+	s.seal()
+	s.must(holdfast.HallSealed, &command.Block{Seats: []holdfast.SeatIndex{15}})
+	s.must(holdfast.HallSealed, &command.StaffHold{Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 2, Count: 1}}})
+	dearer := s.m.Spec(theEvent).Clone()
+	dearer.Tiers[0].PriceMinor++
+	s.must(holdfast.EventConflict, &command.PutEvent{Spec: dearer, ExpectedVersion: s.m.event(theEvent).version})
+
+	// A seat that becomes free after the seal is not in the first allocation, but is offered right after it.
+	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{4}, Unblock: true})
+	s.decide()
+	s.wait(100)
+	order := s.byPosition(2)
+	equal(t, "the states", s.entryStates(order...), "offered offered")
+	equal(t, "whether the second has won", s.ballotStatus(order[1]).Entry.Won, false)
+	equal(t, "the winners", s.ballotStatus(1).Ballot.Winners, 1)
+}
+
+func TestLargeBallotTakesManyLogEntries(t *testing.T) {
+	s := newBallotShard(t)
+	s.enterMany(20_000, holdfast.BallotWish{Count: 2})
+	s.pass(0, ballotClosesMs)
+	if s.finishSteps() == 0 {
+		t.Error("one log entry has sealed all entries")
+	}
+	other := *s // it is never restored
+	other.m = restored(t, snapshot(t, s.m))
+	other.applied = nil
+	other.out = command.Output{}
+	for _, replica := range []*shard{s, &other} {
+		replica.must(holdfast.OK, &command.DrawBallot{Secret: holdfast.QueueSecret{1}})
+		if replica.finishSteps() == 0 {
+			t.Error("one log entry has drawn all entries")
+		}
+		replica.wait(1000)
+	}
+	if !bytes.Equal(snapshot(t, s.m), snapshot(t, other.m)) {
+		t.Error("a replica that was restored after each step has another state")
+	}
+	equal(t, "the mails to losers in the outbox", len(s.mailsFor(holdfast.NotificationBallotLost)), lostMailsMax)
+}
+
+func TestLaterPhaseKeepsItsOwnSeatsFromTheEntries(t *testing.T) {
+	s := newBallotShard(t, func(spec *eventspec.Spec) {
+		spec.Phases[0].Allocations = []holdfast.AllocationIndex{1} // five seats
+		spec.Phases[1].Allocations = []holdfast.AllocationIndex{holdfast.Public, 1}
+	})
+	s.enterMany(3, holdfast.BallotWish{Count: 5})
+	s.decide()
+	order := s.byPosition(3)
+	s.pass(0, generalSaleMs)
+	s.wait(500)
+	equal(t, "the states", s.entryStates(order...), "offered waiting waiting")
+
+	var public []holdfast.SeatIndex
+	for u := range holdfast.SeatIndex(30) {
+		public = append(public, u)
+	}
+	s.must(holdfast.OK, &command.Block{Seats: append(public, 35)})
+	s.must(holdfast.OK, &command.Release{Hold: s.ballotStatus(order[0]).Entry.Offer, Buyer: entrant(order[0])})
+	equal(t, "the states", s.entryStates(order...), "missed offered waiting")
+}
+
+func TestBallotIsAbandonedWithItsPhase(t *testing.T) {
+	s := newBallotShard(t)
+	s.enterMany(2, rowOfLeft)
+	s.seal()
+	s.pass(0, generalSaleMs)
+	s.hold(1, 0)
+	s.wait(100)
+	equal(t, "the state", s.ballotStatus(1).Ballot.State, holdfast.BallotAbandoned)
+	_, hasAddress := s.m.Person(entryID(1))
+	equal(t, "whether the address is stored", hasAddress, false)
+}
+
+func TestEntrantsAreErased(t *testing.T) {
+	s := newBallotShard(t)
+	s.enterMany(3, rowOfLeft)
+	s.seal()
+	equalAll(t, "the matches of an address", s.m.state.personsOf(s.m.event(theEvent), holdfast.MailHash(entrant(2))),
+		query.PersonMatch{Hold: entryID(2)})
+	stored := func() (all []bool) {
+		for n := 1; n <= 3; n++ {
+			_, isStored := s.m.Person(entryID(n))
+			all = append(all, isStored)
+		}
+		return all
+	}
+	s.must(holdfast.OK, &command.ErasePerson{Hold: entryID(2)})
+	equalAll(t, "the stored addresses", stored(), true, false, true)
+	s.decide()
+	s.wait(100)
+	equal(t, "the states", s.entryStates(1, 2, 3), "offered withdrawn offered")
+	s.must(holdfast.OK, &command.SetSale{State: holdfast.SaleClosed})
+	s.wait(100)
+	equalAll(t, "the stored addresses", stored(), false, false, false)
+}
+
+func TestCodeGivesAsManyEntriesAsItHasUses(t *testing.T) {
+	s := newBallotShard(t, func(spec *eventspec.Spec) { spec.Phases[0].Audience = eventspec.ForCodes })
+	code := holdfast.AccessCode{1}
+	s.must(holdfast.OK, &command.PutCodes{CodeTerms: holdfast.CodeTerms{UsesMax: 1, Allocation: 1}, Codes: []holdfast.AccessCode{code}})
+	withCode := func(n int) *command.EnterBallot {
+		c := enter(n, holdfast.BallotWish{Count: 2})
+		c.Code = code
+		return c
+	}
+	s.must(holdfast.CodeRequired, enter(1, rowOfLeft))
+	s.must(holdfast.OK, withCode(1))
+	s.must(holdfast.OK, &command.EnterBallot{Buyer: entrant(1), Wish: holdfast.BallotWish{Count: 1}, Code: code})
+	s.must(holdfast.CodeUsedUp, withCode(2))
+	s.must(holdfast.OK, &command.LeaveBallot{Buyer: entrant(1)})
+	s.must(holdfast.OK, withCode(2))
+	s.decide()
+	hold, _ := s.m.Hold(s.ballotStatus(2).Entry.Offer)
+	equalAll(t, "the seats of the code's allocation", hold.Seats, 33, 34)
+}
+
+func TestDemandOfABallot(t *testing.T) {
+	s := newBallotShard(t)
+	s.must(holdfast.OK, enter(1, holdfast.BallotWish{Count: 2, Sections: []string{"right", "left"}, PriceMaxMinor: 3000}))
+	s.must(holdfast.OK, enter(2, holdfast.BallotWish{Count: 3, Sections: []string{"left"}, OrAnywhere: true}))
+	view := s.m.StateViewOf(theEvent)
+	defer view.Release()
+	demand, _ := answerBallotDemand(view, &query.Call{Event: theEvent}, query.BallotRequest{})
+	first := holdfast.Demand{Entries: 1, Tickets: 2}
+	second := holdfast.Demand{Entries: 1, Tickets: 3}
+	both := holdfast.Demand{Entries: 2, Tickets: 5}
+	equalAll(t, "the dates", demand.Dates, holdfast.DemandRow{Name: "hall", First: both, Accepted: both, Free: 55})
+	equalAll(t, "the sections", demand.Sections,
+		holdfast.DemandRow{Name: "left", First: second, Accepted: both, Free: 20},
+		holdfast.DemandRow{Name: "right", First: first, Accepted: both, Free: 15},
+		holdfast.DemandRow{Name: "floor", Accepted: second, Free: 20})
+	equalAll(t, "the prices", demand.Prices,
+		holdfast.DemandRow{Accepted: both, Free: 20},
+		holdfast.DemandRow{PriceMinor: 3000, First: first, Accepted: both, Free: 15},
+		holdfast.DemandRow{PriceMinor: 5000, First: second, Accepted: second, Free: 20})
+}
+
+func TestCheckFindsAChangedBallot(t *testing.T) {
+	s := newBallotShard(t)
+	s.enterMany(2, rowOfLeft)
+	s.decide()
+	s.m.event(theEvent).ballots[0].entries.Edit(1).Excluded = true
+	s.mustViolate(RuleBallot)
+}
+
+func TestRestoreSurvivesEveryFlippedBitOfABallot(t *testing.T) {
+	s := newBallotShard(t)
+	s.enterMany(3, rowOfLeft)
+	s.seal()
+	whole := snapshot(t, s.m)
+	for at := range whole {
+		tryToRestore(t, corrupt(whole, at, []byte{1 << (at % 8)}))
+	}
+}
+
+// BenchmarkBallotDraw measures one replica's draw of a million entries for 50,000 seats in 100 sections.
+func BenchmarkBallotDraw(b *testing.B) {
+	s := newShard(b)
+	s.pass(0, ballotOpensMs)
+	s.sale(withBallot, func(spec *eventspec.Spec) {
+		spec.HoldRules.NoOrphans = true
+		spec.Allocations = nil
+		spec.Sections = make([]eventspec.Section, 100)
+		for i := range spec.Sections {
+			spec.Sections[i] = eventspec.Section{Name: strconv.Itoa(i), Tier: eventspec.TierOf(holdfast.TierIndex(i / 50))}
+			for row := range 20 {
+				spec.Sections[i].Rows = append(spec.Sections[i].Rows, eventspec.Row{Label: strconv.Itoa(row), First: 1, Seats: 25})
+			}
+		}
+	})
+	for n := 1; n <= 1_000_000; n++ {
+		c := enter(n, holdfast.BallotWish{Count: uint8(2 + n%3), Sections: []string{strconv.Itoa(n % 100)}, OrAnywhere: n%7 > 0})
+		c.Event = theEvent
+		s.m.enterBallot(c)
+	}
+	finish := func(m *Machine) (entries int) {
+		for ; entries == 0 || m.hasUrgentBallot(); entries++ {
+			m.Apply(m.Index()+1, command.FinishEntry(command.BeginEntry(nil), 1000, ballotClosesMs, 0), &command.Output{})
+		}
+		return entries
+	}
+	finish(s.m)
+	sealed := snapshot(b, s.m)
+	for b.Loop() {
+		b.StopTimer()
+		m := restored(b, sealed)
+		m.drawBallot(&command.DrawBallot{Header: command.Header{Event: theEvent}, Secret: holdfast.QueueSecret{1}})
+		b.StartTimer()
+		b.ReportMetric(float64(finish(m)), "entries")
+	}
+}

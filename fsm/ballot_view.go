@@ -1,0 +1,315 @@
+package fsm
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+)
+
+// This file answers the reads of ballots.
+
+// keyOfPhase returns the key of the event's ballot that a request names.
+func (s *state) keyOfPhase(e *event, name string) (eventspec.BallotKey, error) {
+	phase := e.spec.BallotPhaseAt(s.wallMs)
+	if name != "" {
+		phase = slices.IndexFunc(e.spec.Phases, func(p eventspec.Phase) bool { return p.Name == name && p.IsBallot() })
+	}
+	if phase < 0 {
+		return eventspec.BallotKey{}, &holdfast.Error{Kind: holdfast.NotFound, Field: "phase", Message: "the event has no such ballot"}
+	}
+	return e.spec.Phases[phase].BallotKey(), nil
+}
+
+// ballotOrEmpty returns the ballot with a key in the event's show. If that has no entries, it returns one that stands for it.
+func (s *state) ballotOrEmpty(e *event, key eventspec.BallotKey) *ballot {
+	if b := findBallot(s.ballotsOfShow(e), key); b != nil {
+		return b
+	}
+	b := newBallot(e.id, key, 0)
+	switch {
+	case s.wallMs >= key.ClosesMs:
+		b.state = holdfast.BallotDecided
+	case e.saleState == holdfast.SaleClosed:
+		b.state = holdfast.BallotAbandoned
+	case s.wallMs < key.OpensMs || e.spec.Status == eventspec.StatusDraft:
+		b.state = holdfast.BallotUpcoming
+	}
+	b.ended = b.state >= holdfast.BallotDecided
+	return b
+}
+
+func (s *state) ballotView(e *event, b *ballot) holdfast.Ballot {
+	v := holdfast.Ballot{State: b.state, Ended: b.ended, Entries: b.entries.Len(), Beacon: b.key.Beacon,
+		OpensAt: holdfast.WallTime(b.key.OpensMs), ClosesAt: holdfast.WallTime(b.key.ClosesMs),
+		DrawnAt: holdfast.WallTime(b.drawnMs), DecidedAt: holdfast.WallTime(b.decidedMs),
+		Winners: int(b.winners), Seats: b.awards.Len(), Offers: int(b.offers)}
+	if phase := e.spec.PhaseOfBallot(&b.key); phase >= 0 {
+		v.Phase = e.spec.Phases[phase].Name
+	}
+	for _, date := range s.datesInBallot(e, &b.key) {
+		v.Dates = append(v.Dates, date.id)
+	}
+	if b.sealedMs != 0 {
+		v.Digest = b.digest
+		v.DrawAt = holdfast.WallTime(b.drawAtMs())
+		v.Round = b.roundNumber()
+	}
+	if b.drawnMs != 0 && !b.ended {
+		v.Waiting = b.entries.Len() - int(b.offers+b.withdrawn)
+	}
+	return v
+}
+
+func answerBallot(m *Machine, c *query.Call, q query.BallotRequest) (holdfast.Ballot, error) {
+	status, err := answerBallotEntry(m, c, query.BallotEntryRequest{Phase: q.Phase})
+	return status.Ballot, err
+}
+
+func answerBallotEntry(m *Machine, c *query.Call, q query.BallotEntryRequest) (status holdfast.BallotStatus, _ error) {
+	e := m.event(c.Event)
+	b, slot := m.findBallotEntry(q.Entry)
+	if b == nil || !slices.Contains(m.state.ballotsOfShow(e), b) {
+		key, err := m.state.keyOfPhase(e, q.Phase)
+		if err != nil {
+			return status, err
+		}
+		b = m.state.ballotOrEmpty(e, key)
+		slot = b.entries.findBuyer(q.Buyer)
+	}
+	status.Ballot = m.state.ballotView(e, b)
+	if slot != 0 {
+		status.Entry = m.entryView(b, slot)
+	}
+	return status, nil
+}
+
+func (m *Machine) entryView(b *ballot, slot uint32) *holdfast.BallotEntry {
+	// Reads run side by side, so each needs scratch memory of its own.
+	own := *b
+	own.entries.scratch = entryData{}
+	entry := b.entries.At(slot)
+	v := &holdfast.BallotEntry{ID: entry.ID, Position: int(entry.Position), Receipt: newEntryLines(&own).receipt(slot)}
+	v.Wish = b.publicWish(own.entries.wish(slot))
+	switch {
+	case entry.State == entryWithdrawn:
+		v.State = holdfast.BallotWithdrawn
+		return v
+	case entry.Position == 0:
+		return v
+	case entry.State == entryWaiting:
+		v.State = holdfast.BallotWaiting
+		return v
+	}
+	v.Offer = entry.ID.BallotOffer(entry.Date)
+	v.Won = entry.State == entryWon
+	v.Date.ID = entry.Date
+	if date := m.event(entry.Date); date != nil {
+		v.Date = date.ref()
+	}
+	switch hold := m.findHold(v.Offer); {
+	case hold == 0:
+		v.State = holdfast.BallotMissed
+	case m.state.holds.At(hold).State == holdfast.HoldSold:
+		v.State = holdfast.BallotBought
+	default:
+		v.State = holdfast.BallotOffered
+		v.OfferEnds = holdfast.WallTime(m.state.wallMs + m.state.clock.Until(m.state.holds.At(hold).Deadline).Milliseconds())
+	}
+	return v
+}
+
+// entrantOf returns the encrypted address of a ballot's entry, or nil.
+func (m *Machine) entrantOf(id holdfast.HoldID) []byte {
+	b, slot := m.findBallotEntry(id)
+	if b == nil {
+		return nil
+	}
+	entry := b.entries.At(slot)
+	data := entryData{bytes: readChunks(&b.entries.chunks, entry.Data, int(entry.DataBytes), nil)}
+	data.decode()
+	return data.person
+}
+
+// entrantsOf returns the entries that were made on a date, and may have this address.
+func (s *state) entrantsOf(e *event, mail holdfast.MailHash) (matches []query.PersonMatch) {
+	for _, b := range s.ballotsOfShow(e) {
+		for _, entry := range b.entries.All() {
+			if entry.Mail == mailPrefix(mail[:]) && entry.ID.Event() == e.id {
+				matches = append(matches, query.PersonMatch{Hold: entry.ID})
+			}
+		}
+	}
+	return matches
+}
+
+// recordBytesPerPage is the least size of a page of a ballot's record, and the most of a part of a line.
+const recordBytesPerPage = 64 << 10
+
+func answerBallotRecord(sv *StateView, c *query.Call, q query.BallotRequest, send func([]byte) error) error {
+	e := sv.event(c.Event)
+	key, err := sv.state.keyOfPhase(e, q.Phase)
+	if err != nil {
+		return err
+	}
+	for _, date := range sv.dates(append([]holdfast.EventID{e.id}, sv.state.datesOf(e)...)) {
+		if b := findBallot(date.ballots, key); b != nil && b.sealedMs != 0 {
+			return b.sendRecord(send)
+		}
+	}
+	return &holdfast.Error{Kind: holdfast.NotFound, Message: "the ballot has no record: it has not closed yet, or had no entries"}
+}
+
+func (b *ballot) sendRecord(send func([]byte) error) error {
+	var page []byte
+	for _, lines := range []iter.Seq[[]byte]{b.sealedLines, b.resultLines} {
+		for line := range lines {
+			for part := range slices.Chunk(line, recordBytesPerPage) {
+				if len(page) >= recordBytesPerPage {
+					if err := send(page); err != nil {
+						return err
+					}
+					page = nil
+				}
+				page = append(page, part...)
+			}
+		}
+	}
+	return send(page)
+}
+
+func answerBallotDemand(sv *StateView, c *query.Call, q query.BallotRequest) (holdfast.BallotDemand, error) {
+	s := &sv.state
+	e := sv.event(c.Event)
+	key, err := s.keyOfPhase(e, q.Phase)
+	if err != nil {
+		return holdfast.BallotDemand{}, err
+	}
+	b := s.ballotOrEmpty(e, key)
+	dates := s.datesInBallot(e, &key)
+	if len(dates) == 0 {
+		dates = []*event{e} // a draft
+	}
+	tally := demandTally{BallotDemand: holdfast.BallotDemand{Ballot: s.ballotView(e, b), Currency: e.spec.Currency}}
+	tally.addSeats(b, dates)
+	for slot, entry := range b.entries.All() {
+		if entry.State != entryWithdrawn {
+			tally.addWish(b, b.entries.wish(slot))
+		}
+	}
+	return tally.finish(), nil
+}
+
+// demandTally adds up a ballot's seats and wishes.
+type demandTally struct {
+	holdfast.BallotDemand
+	dateRows    map[holdfast.EventID]int
+	sectionRows map[string]int
+	// The First of these rows counts the entries that name none. Their Accepted counts those that accept any.
+	anyDate, anySection holdfast.DemandRow
+}
+
+// addSeats makes the rows, with the free seats that the ballot sells.
+func (t *demandTally) addSeats(b *ballot, dates []*event) {
+	t.dateRows = map[holdfast.EventID]int{}
+	t.sectionRows = map[string]int{}
+	freeAtPrice := map[int64]int{}
+	for _, date := range dates {
+		spec := date.spec
+		isPublic := publicAllocationsAt(spec, b.lastEntryMs())
+		bySection := make([]int, len(spec.Sections))
+		byTier := make([]int, len(spec.Tiers))
+		taken := make([]uint32, len(spec.Tiers))
+		row := holdfast.DemandRow{Name: spec.Name}
+		for u := range holdfast.SeatIndex(date.units.Len()) {
+			switch units := &date.units; {
+			case units.IsTaken(u):
+				taken[units.Tier(u)]++
+			case units.State(u) != holdfast.Free || units.IsExtra(u):
+			case units.Access(u) == eventspec.WheelchairSpace:
+				t.FreeWheelchairs++
+			case isPublic[units.SpecAllocation(u)]:
+				bySection[units.Section(u)]++
+				byTier[units.Tier(u)]++
+				row.Free++
+			}
+		}
+		t.dateRows[date.id] = len(t.Dates)
+		t.Dates = append(t.Dates, row)
+		for i, free := range bySection {
+			if !spec.IsExtra(holdfast.SectionIndex(i)) {
+				t.sectionRow(spec.Sections[i].Name).Free += free
+			}
+		}
+		for i, free := range byTier {
+			if tier := holdfast.TierIndex(i); !spec.Tiers[i].Extra && !spec.Tiers[i].Removed {
+				freeAtPrice[spec.FullPrice(tier, spec.Price(tier, 0, b.lastEntryMs(), taken[i]))] += free
+			}
+		}
+	}
+	for _, price := range slices.Sorted(maps.Keys(freeAtPrice)) {
+		t.Prices = append(t.Prices, holdfast.DemandRow{PriceMinor: price, Free: freeAtPrice[price]})
+	}
+}
+
+func (t *demandTally) sectionRow(name string) *holdfast.DemandRow {
+	if _, known := t.sectionRows[name]; !known {
+		t.sectionRows[name] = len(t.Sections)
+		t.Sections = append(t.Sections, holdfast.DemandRow{Name: name})
+	}
+	return &t.Sections[t.sectionRows[name]]
+}
+
+func (t *demandTally) addWish(b *ballot, w *entryWish) {
+	one := holdfast.Demand{Entries: 1, Tickets: int(w.ticketCount())}
+	count := func(row *holdfast.DemandRow, d holdfast.Demand, isFirst, isAccepted bool) {
+		if isFirst {
+			row.First.Add(d)
+		}
+		if isAccepted {
+			row.Accepted.Add(d)
+		}
+	}
+	t.Total.Add(one)
+	t.Wheelchairs += int(w.wheelchairs)
+	count(&t.anyDate, one, len(w.dates) == 0, w.orAnyDate)
+	for rank, id := range w.dates {
+		if row, takesPart := t.dateRows[id]; takesPart {
+			count(&t.Dates[row], one, rank == 0, !w.orAnyDate)
+		}
+	}
+	namesNone := len(w.sections)+len(w.tickets) == 0
+	count(&t.anySection, one, namesNone, namesNone || w.orAnywhere)
+	for rank, section := range w.sections {
+		count(t.sectionRow(b.sections[section]), one, rank == 0, !w.orAnywhere)
+	}
+	for _, kind := range w.tickets {
+		count(t.sectionRow(b.sections[kind.section]), holdfast.Demand{Entries: 1, Tickets: int(kind.count)}, true, true)
+	}
+	isDearest := true
+	for i := len(t.Prices) - 1; i >= 0; i-- {
+		if row := &t.Prices[i]; row.PriceMinor <= cmp.Or(w.priceMaxMinor, row.PriceMinor) {
+			count(row, one, isDearest, true)
+			isDearest = false
+		}
+	}
+}
+
+func (t *demandTally) finish() holdfast.BallotDemand {
+	withAny := func(rows []holdfast.DemandRow, anyRow holdfast.DemandRow) []holdfast.DemandRow {
+		for i := range rows {
+			rows[i].Accepted.Add(anyRow.Accepted)
+		}
+		if anyRow.First.Entries == 0 {
+			return rows
+		}
+		return append(rows, anyRow)
+	}
+	t.Dates = withAny(t.Dates, t.anyDate)
+	t.Sections = withAny(t.Sections, t.anySection)
+	return t.BallotDemand
+}
