@@ -195,6 +195,10 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 		subject:  locale.Message("Tickets for {title} are available for you"),
 		linkText: locale.Message("Buy these seats"),
 	},
+	holdfast.NotificationBallotOffer: {
+		subject:  locale.Message("You can buy tickets for {title}"),
+		linkText: locale.Message("Buy these seats"),
+	},
 }
 
 // compose renders the mail that notifies a buyer about an order. ok is false if this kind of notification has no mail.
@@ -203,6 +207,10 @@ func compose(
 ) (message Message, ok bool, err error) {
 	if reason == holdfast.NotificationAddressChanged {
 		message, err = addressChanged(data, tr)
+		return message, true, err
+	}
+	if reason == holdfast.NotificationBallotLost {
+		message, err = ballotLost(data, tr)
 		return message, true, err
 	}
 	texts, ok := messageTexts[reason]
@@ -277,7 +285,7 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 		v.Note = data.brand.Look(tr).OrderNote
 	}
 	if d.Picture.Width > 0 && site != "" &&
-		(slices.Contains(reasonsWithTickets, reason) || reason == holdfast.NotificationOffered ||
+		(slices.Contains(reasonsWithTickets, reason) || !data.offerEnds.IsZero() ||
 			reason == holdfast.NotificationTransferOffered) { // bad news has no picture
 		v.Picture = site + eventinfo.PicturePath(data.Spec)
 	}
@@ -390,6 +398,8 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 		v.Order = ""
 		v.Footnote = tr.Text(
 			"You receive this email because this address was on the waitlist. If you do not buy, we delete it.")
+	case holdfast.NotificationBallotOffer:
+		v.addBallotOffer(data)
 	case holdfast.NotificationPostponed:
 		add(tr.Text("It takes place on {new} instead of {old}.", "new", eventinfo.When(data.Spec, tr), "old",
 			date(data.Spec.Postponed.FromMs)))

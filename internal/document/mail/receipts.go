@@ -172,6 +172,7 @@ type messageData struct {
 	brand     *brand.Brand
 	link      string
 	offerEnds time.Time
+	ballot    ballotResult
 	about     []holdfast.TicketNumber // see ordersummary.Notification
 	refunded  holdfast.Money
 	words     Words
@@ -181,17 +182,11 @@ type messageData struct {
 // readMessageData reads the order or waitlist offer that a notification refers to. It returns nil if no mail should be
 // sent any more, for example because the offer has ended.
 func (r *Receipts) readMessageData(ctx context.Context, notification ordersummary.Notification) (*messageData, error) {
-	if notification.Reason == holdfast.NotificationOffered {
-		data, ends, err := r.cfg.Orders.Offer(ctx, notification.Event, notification.Order.Hold())
-		if ends.IsZero() || r.cfg.OfferLink == nil {
-			return nil, err
-		}
-		notification.Event.Name = data.EventName
-		return &messageData{
-			Summary:   data,
-			link:      r.cfg.OfferLink(notification.Event, notification.Order.Hold()),
-			offerEnds: ends,
-		}, nil
+	switch notification.Reason {
+	case holdfast.NotificationOffered:
+		return r.readOffer(ctx, notification.Event, notification.Order.Hold())
+	case holdfast.NotificationBallotOffer, holdfast.NotificationBallotLost:
+		return r.readBallotResult(ctx, notification)
 	}
 	data, err := r.cfg.Orders.Summary(ctx, notification.Event, notification.Order)
 	if err != nil ||
@@ -202,6 +197,16 @@ func (r *Receipts) readMessageData(ctx context.Context, notification ordersummar
 	return &messageData{Summary: data, link: r.cfg.OrderLink(data.Event, notification.Order, data.TicketVersion),
 		about: notification.Tickets, refunded: notification.Amount,
 		words: Words{Subject: notification.Subject, Text: notification.Text}}, nil
+}
+
+// readOffer is readMessageData for seats that are held for someone who waited.
+func (r *Receipts) readOffer(ctx context.Context, event holdfast.EventRef, offer holdfast.HoldID) (*messageData, error) {
+	data, ends, err := r.cfg.Orders.Offer(ctx, event, offer)
+	if ends.IsZero() || r.cfg.OfferLink == nil {
+		return nil, err
+	}
+	event.Name = data.EventName
+	return &messageData{Summary: data, link: r.cfg.OfferLink(event, offer), offerEnds: ends}, nil
 }
 
 // messageID returns an id that is stable across retries of a receipt, even after an upgrade.

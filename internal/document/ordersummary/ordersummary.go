@@ -18,6 +18,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/process/cache"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // Summary is the current state of an order.
@@ -178,6 +180,19 @@ func (reader *OrderReader) Offer(
 		Amount:   quote.Total,
 	}
 	return New(order, event.Spec, event.Layout), time.Now().Add(hold.Remaining), nil
+}
+
+// BallotEntry returns the state of a ballot's entry, and the event on which it was made. ref may be any date of the show. The
+// status has no entry if that was deleted.
+func (reader *OrderReader) BallotEntry(
+	ctx context.Context, ref holdfast.EventRef, id holdfast.HoldID,
+) (status holdfast.BallotStatus, event view.Event, err error) {
+	ref = holdfast.EventRef{ID: id.Event(), Shard: ref.Shard}
+	status, err = conn.Ask(ctx, reader.client, ref, query.BallotEntry, query.BallotEntryRequest{Entry: id})
+	if err == nil {
+		event, err = reader.event(ctx, ref, false)
+	}
+	return status, event, err
 }
 
 func (reader *OrderReader) event(ctx context.Context, ref holdfast.EventRef, bypassCache bool) (view.Event, error) {
