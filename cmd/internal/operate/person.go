@@ -45,7 +45,7 @@ func (a *app) personErase() *cobra.Command {
 unreadable in logs, snapshots and backups too. Orders, seats and payments do not change.
 
 With --mail and without EVENT, it erases the address in all events: in orders, tickets that were passed on to it, open
-holds and waitlists. Of the offloaded events, it opens only those that have the address.
+holds, waitlists and ballots. Of the offloaded events, it opens only those that have the address.
 
 Exit code 3: not all nodes have confirmed yet; the output names them. They receive the erasure from the other nodes when
 they are back. Run the same command again to check.`,

@@ -17,7 +17,7 @@ import (
 
 // FindByMail returns the holds and orders of an event whose buyer gave this email address, and the transfers of
 // tickets to it (see holdfast.TransferID.Hold). Most orders are found by their MailHash, a hash of the address.
-// Open holds and waitlist entries lack that hash, so their addresses are decrypted and compared.
+// Open holds and the entries of waitlists and ballots lack that hash, so their addresses are decrypted and compared.
 func (v *Vault) FindByMail(
 	ctx context.Context, c *client.Client, event holdfast.EventRef, mail string,
 ) (found []holdfast.HoldID, err error) {
@@ -53,7 +53,7 @@ func (v *Vault) FindByMail(
 
 // AbandonedHolds returns the holds whose buyer entered personal data but never bought: the hold has ended without an
 // order, and no pending payment could still create one. Offers of tickets that have ended without being accepted count
-// too. It examines at most max holds.
+// too. It examines at most max holds. Beyond those, it returns all entries of ballots that were withdrawn, refused or have ended.
 func AbandonedHolds(
 	ctx context.Context, c *client.Client, event holdfast.EventRef, max int,
 ) (abandoned []holdfast.HoldID, err error) {
@@ -73,18 +73,18 @@ func AbandonedHolds(
 			offered[t.ID.Hold()] = o.ID
 		}
 	}
+	holds, err = withoutWaiting(ctx, c, event, slices.DeleteFunc(holds, func(hold holdfast.HoldID) bool { return sold[hold] }))
+	if err != nil {
+		return nil, err
+	}
 	for _, hold := range holds {
-		if sold[hold] {
-			continue
-		}
-		if waits, err := onWaitlist(ctx, c, event, hold); err != nil {
-			return nil, err
-		} else if waits {
+		if hold.IsBallotEntry() {
+			abandoned = append(abandoned, hold)
 			continue
 		}
 		max--
 		if max < 0 {
-			break
+			continue
 		}
 		if hold.IsTransfer() {
 			ended, err := offerHasEnded(ctx, c, event, holdfast.TransferID(hold), offered[hold])
@@ -129,14 +129,31 @@ func offerHasEnded(ctx context.Context, c *client.Client, event holdfast.EventRe
 	return !needsFriend(t), err
 }
 
-// onWaitlist reports whether the personal data stored under a hold id belongs to a visitor who is still on the
-// waitlist. A visitor who has only just joined always counts, because their waitlist entry may not be stored yet.
-func onWaitlist(ctx context.Context, c *client.Client, event holdfast.EventRef, hold holdfast.HoldID) (bool, error) {
-	if !hold.IsMailedOffer() {
-		return false, nil
+// withoutWaiting returns the given ids, except those of people who are still on the waitlist or in a ballot. A visitor who has
+// only just joined always counts, because their entry may not be stored yet.
+func withoutWaiting(ctx context.Context, c *client.Client, event holdfast.EventRef, ids []holdfast.HoldID) (
+	rest []holdfast.HoldID, _ error,
+) {
+	var mayWait []holdfast.HoldID
+	for _, id := range ids {
+		if !id.IsMailedOffer() && !id.IsBallotEntry() {
+			rest = append(rest, id)
+		} else if time.Since(id.WaitlistJoinTime()) >= sweepEvery {
+			mayWait = append(mayWait, id)
+		}
 	}
-	blob, err := StoreOf(c).Person(ctx, event, hold)
-	return len(blob) > 0 || time.Since(hold.WaitlistJoinTime()) < sweepEvery, err
+	for some := range slices.Chunk(mayWait, query.StoredPersonsMax) {
+		stored, err := conn.Ask(ctx, c, event, query.StoredPersons, query.StoredPersonsRequest{IDs: some})
+		if err != nil {
+			return nil, err
+		}
+		for i, isStored := range stored[:min(len(stored), len(some))] {
+			if !isStored {
+				rest = append(rest, some[i])
+			}
+		}
+	}
+	return rest, nil
 }
 
 // withoutPayments returns the given holds, except those with a pending payment that may still create an order.
@@ -162,7 +179,7 @@ func withoutPayments(
 
 const (
 	sweepEvery       = 10 * time.Minute
-	holdsPerSweepMax = 1000 // holds checked per event in one sweep
+	holdsPerSweepMax = 1000 // holds checked per event in one sweep, and erased in one call
 	// An offloaded event gets no more holds, so the sweeps of its first hour are enough. A sweeper that has just started,
 	// or has failed since, looks back further.
 	sweepOffloadedFor = time.Hour
@@ -202,11 +219,14 @@ func (s *Sweeper) Sweep(ctx context.Context) (erased int, err error) {
 	failures := []error{err}
 	for _, event := range slices.Concat(events, offloaded) {
 		abandoned, err := AbandonedHolds(ctx, s.Client, event.EventRef, holdsPerSweepMax)
-		if err == nil && len(abandoned) > 0 {
-			_, err = StoreOf(s.Client).ErasePersons(ctx, abandoned)
-			erased += len(abandoned)
-		}
 		failures = append(failures, err)
+		for some := range slices.Chunk(abandoned, holdsPerSweepMax) {
+			if _, err := StoreOf(s.Client).ErasePersons(ctx, some); err != nil {
+				failures = append(failures, err)
+				break
+			}
+			erased += len(some)
+		}
 	}
 	if err = errors.Join(failures...); err == nil {
 		s.sweptAtMs.Store(began.UnixMilli())

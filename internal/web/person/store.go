@@ -233,8 +233,8 @@ func (s Store) PersonHolds(ctx context.Context, event holdfast.EventID) (holds [
 	return holds, all, nil
 }
 
-// PersonHoldsMax is the maximum number of hold ids that Store.PersonHolds returns.
-const PersonHoldsMax = 1 << 18
+// PersonHoldsMax is the maximum number of hold ids that Store.PersonHolds returns. It allows for a full ballot.
+const PersonHoldsMax = holdfast.BallotEntriesMax + 1<<18
 
 // erasePollInterval is the time between the requests of AwaitErasure.
 const erasePollInterval = 500 * time.Millisecond

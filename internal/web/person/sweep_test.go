@@ -129,3 +129,46 @@ func TestSweepKeepsAddressesOfTheWaitlist(t *testing.T) {
 		t.Errorf("abandoned: %v, %v", got, err)
 	}
 }
+
+func TestEntrantsAreFoundAndSwept(t *testing.T) {
+	cluster := testcluster.New(t, testcluster.Config{})
+	c := cluster.Client()
+	ctx := t.Context()
+	yesterday := time.Now().Add(-24 * time.Hour)
+	cluster.SetWall(time.Now())
+	event := cluster.LoadEvent(eventspec.Spec{Name: "final", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat"}},
+		Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 1}},
+		Phases: []eventspec.Phase{{Name: "ballot", Opens: eventspec.LocalTime{UnixMs: yesterday.UnixMilli()},
+			Ballot: eventspec.BallotRules{Closes: eventspec.LocalTime{UnixMs: time.Now().Add(time.Hour).UnixMilli()}}}}})
+	vault := person.NewVault(person.RandomMasterKeys(), person.StoreOf(c))
+	var ids []holdfast.HoldID
+	for i, mail := range []string{"anna@example.org", "ben@example.org", "cleo@example.org"} {
+		enter := command.EnterBallot{Buyer: holdfast.BuyerID{byte(1 + i)}, Wish: holdfast.BallotWish{Count: 1},
+			Entry: holdfast.NewBallotEntryID(event.ID, yesterday, [6]byte{byte(i)}), MailHash: vault.MailHash("", mail)}
+		var err error
+		if enter.Person, err = vault.Encrypt(ctx, event.ID, enter.Entry, person.Person{Mail: mail}); err != nil {
+			t.Fatal(err)
+		}
+		if err := conn.Of(c).Send(ctx, event, &enter); err != nil {
+			t.Fatal(err)
+		}
+		ids = append(ids, enter.Entry)
+	}
+	if got, err := vault.FindByMail(ctx, c, event, "Ben@example.org"); err != nil || !slices.Equal(got, ids[1:2]) {
+		t.Errorf("Ben's entries: %v, %v", got, err)
+	}
+	if err := conn.Of(c).Send(ctx, event, &command.LeaveBallot{Buyer: holdfast.BuyerID{1}}); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := person.AbandonedHolds(ctx, c, event, 0); err != nil || !slices.Equal(got, ids[:1]) {
+		t.Errorf("abandoned after Anna has withdrawn: %v, %v", got, err)
+	}
+
+	if err := conn.Of(c).Send(ctx, event, &command.SetSale{State: holdfast.SaleClosed}); err != nil {
+		t.Fatal(err)
+	}
+	cluster.Advance(time.Second)
+	if erased, err := (&person.Sweeper{Client: c}).Sweep(ctx); err != nil || erased != 3 {
+		t.Errorf("after the sale has closed, a sweep erases %d entrants: %v", erased, err)
+	}
+}

@@ -220,6 +220,9 @@ func (v *Vault) Lookup(
 	if err != nil || len(blob) == 0 {
 		return Person{}, false, err
 	}
+	if hold.IsBallotEntry() { // any date of the show can answer for it
+		event.ID = hold.Event()
+	}
 	p, err = v.Decrypt(ctx, event.ID, hold, blob)
 	if errors.Is(err, holdfast.ErrErased) {
 		return Person{}, false, nil
