@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
@@ -87,6 +88,42 @@ func TestFrontendFetchesRandomness(t *testing.T) {
 		return s.beaconFetcher.Draws()+other.beaconFetcher.Draws() > 0
 	})
 	newBrowser(t).get(s, "/e/evening/draw").want(200).wantText("drand quicknet, round 33,721,081")
+}
+
+func TestFrontendDrawsBallots(t *testing.T) {
+	for name, beacon := range map[string]holdfast.Beacon{"quicknet": holdfast.Quicknet(), "no beacon": {}} {
+		t.Run(name, func(t *testing.T) {
+			quicknet := holdfast.Quicknet()
+			closes := time.UnixMilli(quicknet.RoundTimeMs(lateRound) - 2500)
+			spec := hallSpec("evening")
+			spec.Phases = []eventspec.Phase{{Name: "ballot", Opens: eventspec.LocalTime{UnixMs: 1},
+				Ballot: eventspec.BallotRules{Closes: eventspec.LocalTime{UnixMs: closes.UnixMilli()}, Beacon: beacon}}}
+			g := newTestCluster(t, spec)
+			ask := func() holdfast.Ballot {
+				ballot, err := conn.Ask(t.Context(), g.client, g.event, query.Ballot, query.BallotRequest{})
+				must(t, err)
+				return ballot
+			}
+			must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.EnterBallot{Buyer: holdfast.BuyerID{1},
+				Wish: holdfast.BallotWish{Count: 2}, Entry: holdfast.NewBallotEntryID(g.event.ID, closes, [6]byte{}), Person: []byte{1}}))
+			g.cluster.SetWall(closes)
+			until(t, "the ballot is sealed", func() bool { return ask().State == holdfast.BallotSealed })
+
+			var r relay
+			r.signature.Store(new(lateSignature))
+			web := httptest.NewServer(&r)
+			defer web.Close()
+			g.serve(func(cfg *Config) {
+				cfg.DrandRelays = []string{web.URL}
+				cfg.beaconInterval = 5 * time.Millisecond
+				cfg.Now = func() time.Time { return closes.Add(time.Minute) }
+			})
+			until(t, "the ballot is decided", func() bool { return ask().State == holdfast.BallotDecided })
+			if ballot := ask(); ballot.Winners != 1 || (ballot.Round == lateRound) != (name == "quicknet") {
+				t.Errorf("%+v", ballot)
+			}
+		})
+	}
 }
 
 func TestInvalidRelaysAreRefused(t *testing.T) {

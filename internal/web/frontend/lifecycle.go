@@ -20,7 +20,6 @@ func (s *Server) Open(ctx context.Context) error {
 		return err
 	}
 	s.wg.Go(func() { s.queue.SigningKeys.Run(s.ctx) })
-	s.wg.Go(func() { s.beaconFetcher.Run(s.ctx) })
 	s.wg.Go(s.events.EvictIdle)
 	s.wg.Go(func() { s.accounts.Run(s.ctx) })
 	s.wg.Go(func() { s.rehearsals.Run(s.ctx) })
@@ -30,6 +29,8 @@ func (s *Server) Open(ctx context.Context) error {
 		}
 		return 0
 	}
+	s.beaconFetcher.PaymentsPerSecond = paymentsPerSecond
+	s.wg.Go(func() { s.beaconFetcher.Run(s.ctx) })
 	s.wg.Go(func() { s.events.ReportLatencies(s.cfg.Name, paymentsPerSecond, s.cfg.CPUBusy, s.gate.Observe) })
 	s.wg.Go(func() { s.orders.RunSearches(s.ctx) })
 	s.wg.Go(func() { s.checkout.WatchOverduePayments(s.ctx) })

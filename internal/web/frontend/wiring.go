@@ -163,6 +163,7 @@ func (s *Server) buildWaitingRoom() {
 		Client:       cfg.Client,
 		ListEvents:   s.events.Unfinished,
 		Log:          cfg.Logger,
+		Now:          cfg.Now,
 		PollInterval: cfg.beaconInterval,
 	}
 }

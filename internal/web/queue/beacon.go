@@ -34,13 +34,18 @@ import (
 //
 // Frontends do this work because nodes never connect to outside services. Every frontend runs a BeaconFetcher. The
 // shard verifies each round and ignores duplicates.
+//
+// It draws ballots too, also those without a beacon: see ballot.go.
 type BeaconFetcher struct {
-	Relays       []string  // URLs of drand's HTTP servers (relays); if empty, Run does nothing
+	Relays       []string  // URLs of drand's HTTP servers (relays); if empty, no rounds are fetched
 	Fetch        FetchFunc // if nil, rounds are fetched from Relays
 	Client       *client.Client
 	ListEvents   func(context.Context) ([]holdfast.EventSummary, error)
 	Log          *slog.Logger
+	Now          func() time.Time
 	PollInterval time.Duration // 0 means beaconPollInterval
+	// PaymentsPerSecond returns the limit of a payment account, or 0 if it is unknown. It may be nil.
+	PaymentsPerSecond func(account string) float64
 
 	upcoming map[holdfast.EventID]*upcomingDraw // accessed only by the Run goroutine, so it needs no lock
 	draws    atomic.Uint64                      // see Draws
@@ -58,6 +63,9 @@ type upcomingDraw struct {
 	beacon   holdfast.Beacon
 	done     bool      // the draw is over, or needs no round from this frontend
 	loggedAt time.Time // when a failure was last logged
+
+	ballots []upcomingBallot // those that may not be drawn yet, the next first
+	account string           // that the event's buyers pay to; empty if they pay nothing
 }
 
 const (
@@ -82,9 +90,6 @@ func (b *BeaconFetcher) Failures() uint64 { return b.failures.Load() }
 
 // Run fetches the public random values that pending draws need, and submits them to the cluster, until ctx ends.
 func (b *BeaconFetcher) Run(ctx context.Context) {
-	if len(b.Relays) == 0 {
-		return
-	}
 	interval := cmp.Or(b.PollInterval, beaconPollInterval)
 	for pause := interval; timing.Sleep(ctx, pause); {
 		b.refresh(ctx)
@@ -92,6 +97,9 @@ func (b *BeaconFetcher) Run(ctx context.Context) {
 		for _, d := range b.upcoming {
 			if !d.done {
 				d.done = b.submitRound(ctx, d)
+				pause = interval
+			}
+			if b.drawNextBallot(ctx, d, idlePolls*interval) {
 				pause = interval
 			}
 		}
@@ -126,12 +134,23 @@ func (b *BeaconFetcher) refresh(ctx context.Context) {
 
 func (b *BeaconFetcher) newUpcomingDraw(event *view.Event, now time.Time) *upcomingDraw {
 	d := &upcomingDraw{event: event.EventRef, beacon: event.Spec.Queue.Beacon, loadedAt: now}
-	// The draw gets its random value from a public source (a beacon). Only drand's "quicknet" beacon can be fetched by
-	// default; the BeaconChain kind needs a custom b.Fetch.
-	fetchable := d.beacon.Kind == holdfast.BeaconQuicknet || d.beacon.Kind == holdfast.BeaconChain && b.Fetch != nil
 	drawIsOver := event.Queue != nil && event.Queue.State > holdfast.QueueFrozen
-	d.done = !fetchable || event.Sale == holdfast.SaleClosed || drawIsOver
+	d.done = !b.canFetch(&d.beacon) || event.Sale == holdfast.SaleClosed || drawIsOver
+	b.listBallots(d, event)
 	return d
+}
+
+// canFetch reports whether this frontend can get a beacon's rounds. Relays have only those of drand's quicknet; a chain needs
+// b.Fetch.
+func (b *BeaconFetcher) canFetch(beacon *holdfast.Beacon) bool {
+	return len(b.Relays) > 0 && (beacon.Kind == holdfast.BeaconQuicknet || beacon.Kind == holdfast.BeaconChain && b.Fetch != nil)
+}
+
+func (b *BeaconFetcher) fetch(ctx context.Context, beacon *holdfast.Beacon, round uint64) (holdfast.BeaconRound, error) {
+	if b.Fetch != nil {
+		return b.Fetch(ctx, beacon, round)
+	}
+	return fetchRound(ctx, b.Relays, round)
 }
 
 // submitRound fetches the public random value that a draw is waiting for, and submits it to the shard. It returns true
@@ -146,13 +165,7 @@ func (b *BeaconFetcher) submitRound(ctx context.Context, d *upcomingDraw) (done 
 	if queue.State > holdfast.QueueFrozen {
 		return true
 	}
-	fetch := b.Fetch
-	if fetch == nil {
-		fetch = func(ctx context.Context, _ *holdfast.Beacon, round uint64) (holdfast.BeaconRound, error) {
-			return fetchRound(ctx, b.Relays, round)
-		}
-	}
-	round, err := fetch(ctx, &d.beacon, queue.BeaconRound)
+	round, err := b.fetch(ctx, &d.beacon, queue.BeaconRound)
 	if errors.Is(err, errNotPublished) {
 		return false
 	}
@@ -164,13 +177,18 @@ func (b *BeaconFetcher) submitRound(ctx context.Context, d *upcomingDraw) (done 
 		b.Log.Info("a queue was drawn with a beacon's round", "event", d.event.Name, "round", round.Round)
 		return true
 	}
+	b.countFailure(ctx, d, queue.BeaconRound, err)
+	return false
+}
+
+// countFailure counts a failed attempt at a draw, and logs one in a minute.
+func (b *BeaconFetcher) countFailure(ctx context.Context, d *upcomingDraw, round uint64, err error) {
 	b.failures.Add(1)
 	if now := time.Now(); now.Sub(d.loggedAt) > time.Minute && !errors.Is(ctx.Err(), context.Canceled) {
 		d.loggedAt = now
 		b.Log.Warn("a draw waits for a beacon's round, and this attempt to bring it failed", "event", d.event.Name,
-			"round", queue.BeaconRound, "err", err)
+			"round", round, "err", err)
 	}
-	return false
 }
 
 // DefaultDrandRelays are the HTTP servers of drand, a public source of randomness for the draw.
