@@ -1,0 +1,122 @@
+package ballot
+
+// This file checks the beacon's round, and puts the entries in order.
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/binary"
+	"math/bits"
+
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+type beacon struct {
+	Kind      string `json:"kind"`
+	GenesisMs int64  `json:"genesis_ms"`
+	PeriodMs  uint32 `json:"period_ms"`
+	PublicKey string `json:"public_key"`
+
+	signer holdfast.Beacon // set by check
+}
+
+func (b *beacon) check(in *reader) error {
+	switch b.Kind {
+	case BeaconQuicknet:
+		b.signer = holdfast.Quicknet()
+		// With other times, a round that is long known could pass for one after the seal.
+		if b.GenesisMs != b.signer.GenesisMs || b.PeriodMs != b.signer.PeriodMs || b.PublicKey != "" {
+			return in.fail("ballot.beacon", "quicknet has other times, and a fixed key")
+		}
+	case BeaconChain:
+		b.signer.Kind = holdfast.BeaconChain
+		if !decodeHex(b.signer.PublicKey[:], b.PublicKey) {
+			return in.fail("ballot.beacon.public_key", "expected 32 bytes in hex")
+		}
+		if !isTime(b.GenesisMs) || b.PeriodMs == 0 {
+			return in.fail("ballot.beacon", "it needs genesis_ms and period_ms")
+		}
+	default:
+		return in.fail("ballot.beacon.kind", "this program does not know %.40q", b.Kind)
+	}
+	return nil
+}
+
+// roundAfter returns the first round after a time, or 0 if b is nil.
+func (b *beacon) roundAfter(ms int64) uint64 {
+	switch {
+	case b == nil:
+		return 0
+	case ms < b.GenesisMs:
+		return 1
+	}
+	return uint64(ms-b.GenesisMs)/uint64(b.PeriodMs) + 2
+}
+
+type drawLine struct {
+	Secret    string `json:"secret"`
+	Previous  string `json:"previous"`
+	Signature string `json:"signature"`
+}
+
+// readSeed reads and checks the draw line, and returns the seed of the shuffle.
+func (s *sealed) readSeed(in *reader) ([]byte, error) {
+	var line drawLine
+	if err := in.read("draw", &line); err != nil {
+		return nil, err
+	}
+	var secret [32]byte
+	var signature []byte
+	switch {
+	case s.ballot.Beacon != nil:
+		round, err := s.ballot.Beacon.signedRound(in, s.seal.Round, &line)
+		if err != nil {
+			return nil, err
+		}
+		signature = round.Signature[:]
+	case line.Signature != "" || line.Previous != "":
+		return nil, in.fail("draw.signature", "the ballot has no beacon")
+	case !decodeHex(secret[:], line.Secret):
+		return nil, in.fail("draw.secret", "expected 32 bytes in hex")
+	}
+	mac := hmac.New(sha256.New, secret[:])
+	mac.Write(s.digest)
+	mac.Write(binary.BigEndian.AppendUint32(nil, uint32(len(s.entries))))
+	mac.Write(signature)
+	return mac.Sum(nil), nil
+}
+
+func (b *beacon) signedRound(in *reader, number uint64, line *drawLine) (*holdfast.BeaconRound, error) {
+	round := &holdfast.BeaconRound{Round: number}
+	previous := round.Previous[:]
+	signature := round.Signature[:]
+	if b.Kind == BeaconQuicknet {
+		previous = nil
+		signature = signature[:draw.QuicknetSignatureBytes]
+	}
+	switch {
+	case line.Secret != "":
+		return nil, in.fail("draw.secret", "a ballot with a beacon has none: it would let the operator choose the order")
+	case !decodeHex(previous, line.Previous):
+		return nil, in.fail("draw.previous", "expected %d bytes in hex", len(previous))
+	case !decodeHex(signature, line.Signature):
+		return nil, in.fail("draw.signature", "expected %d bytes in hex", len(signature))
+	case !draw.ValidRound(&b.signer, round):
+		return nil, in.fail("draw.signature", "it is not the beacon's signature of round %d", number)
+	}
+	return round, nil
+}
+
+// shuffle is the Fisher–Yates shuffle.
+func shuffle(list []entry, seed []byte) {
+	var input [sha256.Size + 4]byte
+	copy(input[:], seed)
+	for i := range list {
+		binary.BigEndian.PutUint32(input[sha256.Size:], uint32(i))
+		sum := sha256.Sum256(input[:])
+		offset, _ := bits.Mul64(binary.BigEndian.Uint64(sum[:]), uint64(len(list)-i))
+		j := i + int(offset)
+		list[i], list[j] = list[j], list[i]
+	}
+}
