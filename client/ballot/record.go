@@ -12,6 +12,8 @@ import (
 const (
 	format      = 1
 	digestBytes = sha256.Size
+	// sharedRequestsMax is how many different requests are remembered. The popular ones are among the first.
+	sharedRequestsMax = 1 << 17
 )
 
 // Limits of what this package reads. They are repeated in docs/reference/ballot-record.md.
@@ -20,7 +22,7 @@ const (
 	datesMax     = 1 << 15
 	seatsMax     = 1 << 25 // of all dates together
 	entriesMax   = 5_000_000
-	sealedMax    = 4 << 30 // bytes of the dates and of the different wishes, which stay in memory
+	sealedMax    = 4 << 30 // bytes of the dates and of the requests, which stay in memory
 	ticketsMax   = 64      // of one wish
 	choicesMax   = 8       // sections, kinds of tickets, or dates in one wish
 	timeMsMax    = 1 << 47 // in the year 6429
@@ -65,7 +67,7 @@ type terms struct {
 	Allocation uint16 `json:"allocation"`
 }
 
-// A request is an entry's line without its id. Entries whose lines agree share one.
+// A request is an entry's line without its id. Entries whose lines agree may share one.
 type request struct {
 	Wish     wish     `json:"wish"`
 	Terms    []*terms `json:"terms"`
@@ -140,7 +142,7 @@ func (s *sealed) readHeader(in *reader) error {
 func (s *sealed) keep(in *reader, kind string) error {
 	s.keptBytes += int64(len(in.text))
 	if s.keptBytes > sealedMax {
-		return in.fail(kind, "the dates and the different wishes have more than %d bytes", int64(sealedMax))
+		return in.fail(kind, "the dates and the wishes have more than %d bytes", int64(sealedMax))
 	}
 	return nil
 }
@@ -194,7 +196,9 @@ func (s *sealed) readEntries(in *reader) error {
 			if e.request, err = s.parseRequest(in, rest); err != nil {
 				return err
 			}
-			requests[string(rest)] = e.request
+			if len(requests) < sharedRequestsMax {
+				requests[string(rest)] = e.request
+			}
 		}
 		s.entries = append(s.entries, e)
 	}

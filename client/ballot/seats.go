@@ -100,7 +100,7 @@ func (s *search) add(r *row, from, count int) {
 
 func (s *search) isWithinLimits() bool {
 	d := s.date
-	spaces, companions := 0, 0
+	var spaces, companions int
 	for _, p := range s.picked {
 		if p.seat().Wheelchair {
 			spaces++
@@ -266,7 +266,8 @@ func (s *search) pickBest(a area, count int) bool {
 // pickTogether picks the best k seats side by side in the first row that has any.
 func (s *search) pickTogether(a area, k int) bool {
 	for r := range s.rows(a, s.terms.Pool, k) {
-		best, bestCost := -1, 0
+		best := -1
+		bestCost := 0
 		for from := range s.choices(r, s.terms.Pool, k) {
 			offCentre := 2*from + k - len(r.seats) // in half seats
 			cost := max(offCentre, -offCentre)

@@ -57,8 +57,10 @@ type Result struct {
 	Entry    string `json:"entry"` // in hex
 	Line     int    `json:"line"`  // of the record, from 1
 	Excluded bool   `json:"excluded"`
-	Position int    `json:"position,omitzero"` // from 1; 0 before the draw
-	Seats    []Seat `json:"seats,omitempty"`   // none if the entry has not won
+	// Barred names the dates on which the record says that the entry may not buy. A receipt does not cover that, or Excluded.
+	Barred   []string `json:"barred_dates,omitempty"`
+	Position int      `json:"position,omitzero"` // from 1; 0 before the draw
+	Seats    []Seat   `json:"seats,omitempty"`   // none if the entry has not won
 }
 
 // Seat names a seat or a standing place.
@@ -94,7 +96,7 @@ func (e *OptionError) Error() string { return e.Field + ": " + e.Message }
 // Report.Drawn. The error is a *RecordError if the record is malformed, forged or contradicts opts, an *OptionError if opts
 // are malformed, or else the reader's.
 //
-// A million entries take a few seconds. Memory grows with the seats and the different wishes, within fixed limits. A hostile
+// A million entries take some seconds. Memory grows with the seats and the different wishes, within fixed limits. A hostile
 // file with many dates and sections can take very long, so a server should not verify strangers' files.
 func Verify(record io.Reader, opts Options) (*Report, error) {
 	receipts, err := opts.parse()
@@ -167,7 +169,13 @@ func (s *sealed) find(in *reader, r receipt) (Result, error) {
 	if got, want := e.Wish.String(), r.Wish.String(); got != want {
 		return Result{}, &RecordError{e.line, "wish", fmt.Sprintf("it is %s, but the receipt has %s", got, want)}
 	}
-	return Result{Entry: r.Entry, Line: e.line, Excluded: e.Excluded}, nil
+	result := Result{Entry: r.Entry, Line: e.line, Excluded: e.Excluded}
+	for i, t := range e.Terms {
+		if t == nil {
+			result.Barred = append(result.Barred, s.dates[i].Name)
+		}
+	}
+	return result, nil
 }
 
 func (s *sealed) report() *Report {
@@ -210,11 +218,7 @@ func (s *sealed) checkAwards(in *reader, report *Report) error {
 		if d == nil {
 			continue
 		}
-		want := award{Position: i + 1, Entry: hex.EncodeToString(e.id[:]), Event: d.Event}
-		for _, p := range places {
-			want.Seats = append(want.Seats, p.number())
-		}
-		if err := checkAward(in, &want); err != nil {
+		if err := checkAward(in, newAward(i+1, e.id, d, places)); err != nil {
 			return err
 		}
 		report.Winners++
@@ -227,6 +231,14 @@ func (s *sealed) checkAwards(in *reader, report *Report) error {
 		return in.fail("award", "the draw has only %d winners", report.Winners)
 	}
 	return nil
+}
+
+func newAward(position int, id entryID, d *date, places []place) *award {
+	a := &award{Position: position, Entry: hex.EncodeToString(id[:]), Event: d.Event}
+	for _, p := range places {
+		a.Seats = append(a.Seats, p.number())
+	}
+	return a
 }
 
 func checkAward(in *reader, want *award) error {

@@ -13,8 +13,8 @@ import (
 
 // A program outside this module cannot name an internal type, and cannot run an example that imports one.
 func TestOutsidersNeedNoInternalPackage(t *testing.T) {
-	for _, dir := range []string{"client", "client/admin", "client/clienttest", "client/clienttrace", "client/eventfile",
-		"client/organizer", "client/ticket", "fsm/eventspec", "fsm/view"} {
+	for _, dir := range []string{"client", "client/admin", "client/ballot", "client/clienttest", "client/clienttrace",
+		"client/eventfile", "client/organizer", "client/ticket", "fsm/eventspec", "fsm/view"} {
 		names, _ := filepath.Glob(dir + "/*.go")
 		if len(names) == 0 {
 			t.Errorf("%s has no files", dir)

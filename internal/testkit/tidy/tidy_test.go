@@ -38,6 +38,7 @@ var importRules = []struct{ pkg, banned, reason string }{
 		"a state machine is pure",
 	},
 	{`internal/testkit/refmodel`, `fsm|fsm/internal/.*|internal/state/seating`, "the model must not repeat the machine's bugs"},
+	{`client/ballot`, `fsm|fsm/(internal/.*|eventspec)|internal/.*`, "a record is verified without the shard's code"},
 	{frontends, `node|rpc|fsm|internal/state/directory`, "a frontend sees the cluster through the client"},
 	{
 		`internal/web/(server|signin|queuehttp|shop|orders|checkouthttp)`,
