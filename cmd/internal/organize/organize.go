@@ -20,6 +20,7 @@ import (
 var groups = map[string]string{
 	"api-key": "Manage the keys with which an organization's programs sign in",
 	"audit":   "Show who changed an event, its sale, its queue and its orders",
+	"ballot":  "Follow a ballot and its demand, and download and verify its record",
 	"checkin": "Check tickets in and out, and see who is in",
 	"code": `Create, import, list, revoke and export access codes
 Buyers need one in a phase of the sale whose audience is codes, and for the seats of an allocation that is not on sale.
@@ -45,6 +46,7 @@ ORDER is an order's id, or its short code such as K7M3QXA.`,
 var byHand = map[string]func(*cli.App) *command{
 	"audit export":      auditExport,
 	"audit list":        auditList,
+	"ballot verify":     ballotVerify,
 	"checkin export":    checkinExport,
 	"checkin scan":      checkinScan,
 	"code create":       codeCreate,
