@@ -246,7 +246,8 @@ func (t *demandTally) addSeats(b *ballot, dates []*event) {
 			}
 		}
 		for i, free := range byTier {
-			if tier := holdfast.TierIndex(i); !spec.Tiers[i].Extra && !spec.Tiers[i].Removed {
+			if !spec.Tiers[i].Extra && !spec.Tiers[i].Removed {
+				tier := holdfast.TierIndex(i)
 				freeAtPrice[spec.FullPrice(tier, spec.Price(tier, 0, b.lastEntryMs(), taken[i]))] += free
 			}
 		}
