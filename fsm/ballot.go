@@ -455,10 +455,14 @@ func (m *Machine) checkBallots(e *event, u *update) *explanation {
 	return nil
 }
 
-// sealedParts returns a spec with only the parts to which a sealed hall's seats and codes refer.
+// sealedParts returns a spec with only the parts to which a sealed hall's seats and codes refer. The times of its days are not
+// among them, because a postponement moves those.
 func sealedParts(s *eventspec.Spec) eventspec.Spec {
-	parts := eventspec.Spec{Sections: s.Sections, Allocations: s.Allocations, Accessible: s.Accessible, Tiers: s.Tiers,
-		Prices: s.Prices, Days: s.Days, Currency: s.Currency}
+	parts := eventspec.Spec{Sections: s.Sections, Removed: s.Removed, Allocations: s.Allocations, Accessible: s.Accessible,
+		Tiers: s.Tiers, Prices: s.Prices, Currency: s.Currency}
+	for _, day := range s.Days {
+		parts.Days = append(parts.Days, eventspec.Day{Capacity: day.Capacity})
+	}
 	for i := range s.Phases {
 		parts.Phases = append(parts.Phases, eventspec.Phase{Name: s.Phases[i].Name})
 	}
