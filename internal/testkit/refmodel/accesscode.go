@@ -16,6 +16,8 @@ func (m *model) putCodes(e *modelEvent, c *command.PutCodes) holdfast.Outcome {
 		return !known
 	})
 	switch {
+	case len(unknown) < len(c.Codes) && e.isSealed():
+		return holdfast.HallSealed
 	case c.Revoked && len(unknown) > 0:
 		return holdfast.CodeInvalid
 	case int(c.Phase) > len(e.spec.Phases),

@@ -72,7 +72,8 @@ func (n seatName) group() seatName {
 
 // isUnused reports whether nothing but blocks and access codes refers to the event's seats.
 func (m *model) isUnused(e *modelEvent) bool {
-	return e.sale == holdfast.SaleDraft && e.queue == nil && len(e.waitlist)+len(m.holdsIn(e))+len(e.payments) == 0
+	return e.sale == holdfast.SaleDraft && e.queue == nil && len(e.waitlist)+len(m.holdsIn(e))+len(e.payments) == 0 &&
+		!slices.ContainsFunc(e.ballotsOfShow(), e.takesPartIn)
 }
 
 func (m *model) putEvent(e *modelEvent, c *command.PutEvent) holdfast.Outcome {
@@ -121,6 +122,7 @@ func (m *model) planUpdate(e *modelEvent, c *command.PutEvent) (change func(), _
 	case !valid,
 		next.ShowName() != e.spec.ShowName(),
 		m.conflicts(e, &next),
+		e.ballotsConflict(&next),
 		!anew && e.seatsConflict(&next),
 		lostCodes && e.spec.Status != eventspec.StatusDraft:
 		return nil, holdfast.EventConflict
@@ -391,6 +393,9 @@ func reallocate(s *eventspec.Spec, moves map[seatName]holdfast.AllocationIndex) 
 }
 
 func (m *model) allocate(e *modelEvent, c *command.Allocate) holdfast.Outcome {
+	if e.isSealed() {
+		return holdfast.EventConflict
+	}
 	to := allocationNamed(&e.spec, c.Allocation)
 	if to == holdfast.Public && c.Allocation != "public" || e.isAccessible(to) || !e.hasUnits(c.Seats) {
 		return holdfast.EventInvalid

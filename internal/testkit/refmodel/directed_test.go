@@ -15,13 +15,7 @@ func directedRun(t *dice, reached reachedPairs) {
 	d := newDriver(t, fsm.Config{}, reached)
 	send := func(event holdfast.EventID, want holdfast.Outcome, c command.Command) holdfast.HoldID {
 		t.Helper()
-		h := d.header(event)
-		c.Head().ID = h.ID
-		c.Head().Event = event
-		if got := d.send(t, c); got != want {
-			t.Fatalf("%s: %s, want %s", formatCommand(c), got.String(), want.String())
-		}
-		return holdfast.HoldID(h.ID)
+		return d.expect(t, want, event, c)
 	}
 	const ok = holdfast.OK
 	in := func(ms int64) eventspec.LocalTime { return eventspec.LocalTime{UnixMs: transcriptStart + ms} }

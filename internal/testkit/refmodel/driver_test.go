@@ -23,19 +23,21 @@ type driver struct {
 	*shard // the shard that gets the next entry
 	shards [2]*shard
 
-	events    []*modelEvent     // all that were created, on whichever shard they are
-	holdIDs   []holdfast.HoldID // of all holds and offers so far
-	lastEvent holdfast.EventID
-	hasShows  bool                                  // new events are dates of a show
-	serial    uint64                                // makes command ids unique
-	written   map[holdfast.EventID][]eventspec.Spec // the descriptions that each event has accepted
-	offers    int                                   // makes the ids of mailed offers unique
-	out       command.Output
+	events       []*modelEvent     // all that were created, on whichever shard they are
+	holdIDs      []holdfast.HoldID // of all holds, offers and entries of ballots so far
+	lastEvent    holdfast.EventID
+	hasShows     bool                                  // new events are dates of a show
+	ballotPhases []eventspec.Phase                     // if there are any, new events have them
+	serial       uint64                                // makes command ids unique
+	written      map[holdfast.EventID][]eventspec.Spec // the descriptions that each event has accepted
+	offers       int                                   // makes the ids of mailed offers unique
+	out          command.Output
 
 	coldExports map[[32]byte]exportPair // by the hash of the first
 
 	watched map[holdfast.EventID]*mirror
 	reached reachedPairs
+	seen    map[string]bool // what has happened in ballots
 	trace   []tracedCommand
 }
 
@@ -78,6 +80,7 @@ func newDriver(t *dice, cfg fsm.Config, reached reachedPairs) *driver {
 	d := &driver{
 		watched:     map[holdfast.EventID]*mirror{},
 		reached:     reached,
+		seen:        map[string]bool{},
 		coldExports: map[[32]byte]exportPair{},
 		written:     map[holdfast.EventID][]eventspec.Spec{},
 	}
@@ -134,6 +137,17 @@ func (d *driver) send(t *dice, c command.Command) holdfast.Outcome {
 	return d.trace[len(d.trace)-1].result.Outcome
 }
 
+// expect sends a command for an event under a new id, which it returns, and fails the test unless the outcome is as wanted.
+func (d *driver) expect(t *dice, want holdfast.Outcome, event holdfast.EventID, c command.Command) holdfast.HoldID {
+	t.Helper()
+	c.Head().ID = d.header(event).ID
+	c.Head().Event = event
+	if got := d.send(t, c); got != want {
+		t.Fatalf("%s: %s, want %s", formatCommand(c), got.String(), want.String())
+	}
+	return holdfast.HoldID(c.Head().ID)
+}
+
 // apply applies a log entry with up to count commands to the model and to each machine, and compares the results and
 // the published changes. The model executes each command before draw makes the next. The entry ends if draw returns
 // nil.
@@ -142,7 +156,7 @@ func (d *driver) apply(t *dice, stepMicros uint32, count int, draw func() comman
 	d.model.beginEntry(d.model.index+uint64(between(t, "index", 1, 2)), stepMicros, wallMs)
 	var cmds []command.Command
 	var want []command.Result
-	// A pass over an event's orders runs when the entry ends, which is after each command for the machine d.singly.
+	// A pass over an event's orders, or a ballot's step, runs when the entry ends, which is after each command for the machine d.singly.
 	for len(cmds) < count && (len(cmds) == 0 || !d.model.sweepIsDue() && !d.hasReloaded()) {
 		c := draw()
 		if c == nil {
@@ -177,6 +191,7 @@ func (d *driver) apply(t *dice, stepMicros uint32, count int, draw func() comman
 	}
 	d.compare(t, cmds, got, want)
 
+	d.model.learnDigests(t.T, d.answering)
 	d.learnColdExports(t)
 	for id, move := range d.model.moves { // tell the model which bytes stand for an event that has just been exported
 		if move.parcel != nil && move.parcel.data == nil {
@@ -210,6 +225,9 @@ func (d *driver) decide(t *dice, c command.Command) command.Result {
 	}
 	if put, ok := c.(*command.PutEvent); ok && r.Outcome == holdfast.OK && !r.Repeated {
 		d.written[put.Event] = append(d.written[put.Event], put.Spec)
+	}
+	if entry, ok := c.(*command.EnterBallot); ok && r.Outcome == holdfast.OK && !entry.Entry.IsZero() {
+		d.holdIDs = append(d.holdIDs, entry.Entry)
 	}
 	if !r.Hold.IsZero() && !slices.Contains(d.holdIDs, r.Hold) {
 		d.holdIDs = append(d.holdIDs, r.Hold)

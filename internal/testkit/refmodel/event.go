@@ -39,6 +39,7 @@ type modelEvent struct {
 
 	queue    *modelQueue // nil until the queue is opened
 	waitlist []*modelWaiter
+	ballots  []*modelBallot             // those whose first entry was made on this date
 	phase    int                        // index of the phase that is open, or else of the next one
 	soldAs   []holdfast.AllocationIndex // cached result of model.computeSoldAs
 	codes    map[holdfast.AccessCode]holdfast.CodeTerms
@@ -186,6 +187,9 @@ func (m *model) block(e *modelEvent, c *command.Block) holdfast.Outcome {
 			return holdfast.SelectionInvalid
 		}
 	}
+	if !c.Unblock && e.isSealed() {
+		return holdfast.HallSealed
+	}
 	if len(e.takenOf(c.Seats)) > 0 {
 		return holdfast.SeatTaken
 	}
@@ -285,22 +289,27 @@ func (e *modelEvent) isGeneralAdmission(u holdfast.SeatIndex) bool {
 func (e *modelEvent) setUnits(units []holdfast.SeatIndex, h *modelHold, state holdfast.SeatState) {
 	for _, u := range units {
 		at := &e.units[u]
-		if at.state != state {
-			e.revision++
-			if e.spec.Accessible.Allocation != holdfast.Public && state != holdfast.Held {
-				e.mayHaveOffers() // accessible seats may be released now
-			}
-			row := e.rows[at.section][at.row]
-			switch {
-			case at.state == holdfast.Free:
-				row.taken++
-			case state == holdfast.Free:
-				row.taken--
-				e.mayHaveOffers()
-			}
-		}
+		before := at.state
 		at.state = state
 		at.hold = h
+		if before == state {
+			continue
+		}
+		e.revision++
+		row := e.rows[at.section][at.row]
+		switch {
+		case before == holdfast.Free:
+			row.taken++
+		case state == holdfast.Free:
+			row.taken--
+		}
+		mayReleaseAccessible := e.spec.Accessible.Allocation != holdfast.Public && state != holdfast.Held
+		if state == holdfast.Free || mayReleaseAccessible {
+			e.queueOffers()
+			e.mayHaveSeatsForEntries(func(b *modelBallot) bool {
+				return (state == holdfast.Free || len(e.unitsWhere(e.isReleased)) > 0) && !e.isExtra(u) && !b.cameAfter(e, u)
+			})
+		}
 	}
 }
 

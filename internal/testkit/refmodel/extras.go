@@ -27,6 +27,9 @@ func splitSelections(all []command.SeatSelection) (tickets, extras []command.Sea
 func (e *modelEvent) pickAll(req seatRequest, extras []command.SeatSelection) modelPick {
 	got := modelPick{holdfast.OK, e.withoutExtras(req.ownSeats)}
 	if len(req.selections) > 0 {
+		if e.isSealed() {
+			return modelPick{outcome: holdfast.HallSealed}
+		}
 		if got = e.pick(req); got.outcome != holdfast.OK {
 			return got
 		}

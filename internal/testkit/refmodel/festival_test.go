@@ -99,7 +99,7 @@ func festivalRun(t *dice, seen map[string]bool) {
 			d.commands(t, e, "queue", 8)
 		case "capacity":
 			next := e.spec.Clone()
-			next.Days[below(t, "day", 3)].Capacity = between[uint32](t, "places", 3, 9)
+			d.change(t, e, &next)
 			d.send(t, &command.PutEvent{Header: d.header(e.id), ExpectedVersion: e.version, Spec: next})
 		case "restore":
 			d.restore(t)

@@ -213,6 +213,10 @@ func (d *driver) version(t *dice, e *modelEvent) uint32 {
 
 // change makes one change to s, which may leave it invalid.
 func (d *driver) change(t *dice, e *modelEvent, s *eventspec.Spec) {
+	if len(s.Days) > 0 { // the model knows no other change of a festival
+		s.Days[below(t, "day", len(s.Days))].Capacity = between[uint32](t, "places", 3, 9)
+		return
+	}
 	at := below(t, "changed section", len(s.Sections))
 	section := &s.Sections[at]
 	switch word(

@@ -30,9 +30,7 @@ func (d *driver) buyersSelections(t *dice, e *modelEvent) []command.SeatSelectio
 		w.Sections = append(w.Sections, holdfast.SectionIndex(section)) // -1 is AnySection
 	}
 	if often(t, "up to a price", 2, 3) {
-		tier := drawTier(t, &e.spec)
-		price := e.spec.Price(tier, holdfast.PriceTypeIndex(below(t, "type", e.priceTypeCount())), d.model.wallMs, 0)
-		w.PriceMaxMinor = max(e.spec.FullPrice(tier, price)-one[int64](t, "less", 0, 0, 1), 0)
+		w.PriceMaxMinor = d.priceLimit(t, e)
 	}
 	if e.spec.Accessible.Allocation != holdfast.Public && often(t, "wheelchairs", 1, 2) || often(t, "none", 1, 50) {
 		w.Wheelchairs = min(count, one[uint8](t, "wheelchairs", 1, 1, 2, 3))
@@ -40,6 +38,13 @@ func (d *driver) buyersSelections(t *dice, e *modelEvent) []command.SeatSelectio
 	_, extras := splitSelections(selections)
 	return append(extras,
 		command.SeatSelection{Kind: command.SelectWish, Count: count, Adjacent: often(t, "adjacent", 1, 2), Wish: w})
+}
+
+// priceLimit returns the full price of one of the event's tickets, or a cent less.
+func (d *driver) priceLimit(t *dice, e *modelEvent) int64 {
+	tier := drawTier(t, &e.spec)
+	price := e.spec.Price(tier, holdfast.PriceTypeIndex(below(t, "type", e.priceTypeCount())), d.model.wallMs, 0)
+	return max(e.spec.FullPrice(tier, price)-one[int64](t, "less", 0, 0, 1), 0)
 }
 
 func (d *driver) swap(t *dice, h command.Header, e *modelEvent) command.Command {

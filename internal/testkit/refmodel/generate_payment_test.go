@@ -352,7 +352,7 @@ func (d *driver) correctPerson(t *dice, h command.Header, e *modelEvent) command
 }
 
 func (d *driver) erasePerson(t *dice, h command.Header, e *modelEvent) command.Command {
-	if id, ok := preferring(t, d.holdIDs, func(id holdfast.HoldID) bool { return e.persons[id] != nil }); ok {
+	if id, ok := preferring(t, d.holdIDs, func(id holdfast.HoldID) bool { return d.model.person(id) != nil }); ok {
 		return &command.ErasePerson{Header: h, Hold: id}
 	}
 	return &command.ErasePerson{Header: h, Hold: holdfast.HoldID{1, 2, 3}}

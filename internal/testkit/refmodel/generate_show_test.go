@@ -103,11 +103,7 @@ func directedShow(t *dice, reached reachedPairs) {
 	const ok = holdfast.OK
 	send := func(want holdfast.Outcome, event holdfast.EventID, c command.Command) holdfast.HoldID {
 		t.Helper()
-		*c.Head() = d.header(event)
-		if got := d.send(t, c); got != want {
-			t.Fatalf("%s: %s, want %s", formatCommand(c), got.String(), want.String())
-		}
-		return holdfast.HoldID(c.Head().ID)
+		return d.expect(t, want, event, c)
 	}
 	for i, name := range []string{"gala", "gala-2"} {
 		send(ok, holdfast.EventID(i+1), &command.PutEvent{Spec: eventspec.Spec{Name: name, Currency: "eur",

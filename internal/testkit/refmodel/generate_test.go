@@ -118,6 +118,10 @@ var generators = []generator{
 	{command.KindFor[command.LeaveWaitlist](), "waitlist", 1, (*driver).leaveWaitlist},
 	{command.KindFor[command.ClaimOffer](), "waitlist", 2, (*driver).claimOffer},
 
+	{command.KindFor[command.EnterBallot](), "ballot", 8, (*driver).enterBallot},
+	{command.KindFor[command.LeaveBallot](), "ballot", 1, (*driver).leaveBallot},
+	{command.KindFor[command.DrawBallot](), "ballot", 1, (*driver).drawBallot},
+
 	{command.KindFor[command.PutEvent](), "event", 8, (*driver).putEvent},
 	{command.KindFor[command.PublishEvent](), "event", 1, (*driver).publishEvent},
 	{command.KindFor[command.PostponeEvent](), "event", 3, (*driver).postponeEvent},

@@ -119,11 +119,7 @@ func directedHandovers(t *dice, reached reachedPairs) {
 	d := newDriver(t, fsm.Config{}, reached)
 	send := func(want holdfast.Outcome, c command.Command) holdfast.HoldID {
 		t.Helper()
-		*c.Head() = d.header(1)
-		if got := d.send(t, c); got != want {
-			t.Fatalf("%s: %s, want %s", formatCommand(c), got.String(), want.String())
-		}
-		return holdfast.HoldID(c.Head().ID)
+		return d.expect(t, want, 1, c)
 	}
 	const ok = holdfast.OK
 	on := eventspec.Handover{Enabled: true}

@@ -75,6 +75,9 @@ func (m *model) hold(e *modelEvent, c *command.Hold) holdfast.Outcome {
 	if o := m.checkOnSale(e); o != holdfast.OK {
 		return o
 	}
+	if e.inBallotPhase() {
+		return holdfast.BallotOnly
+	}
 	if !m.requireSession(e, c.Buyer) {
 		return holdfast.SessionRequired
 	}
@@ -140,6 +143,9 @@ func (m *model) swap(e *modelEvent, c *command.Swap) holdfast.Outcome {
 	}
 	h, found := m.openHold(e, c.Hold, c.Buyer)
 	count := ticketsRequested(c.Selections)
+	if e.inBallotPhase() && count > 0 {
+		return holdfast.BallotOnly
+	}
 	given := c.Code != holdfast.AccessCode{}
 	choosesSeats := h != nil && count > 0
 	if (choosesSeats || given && h == nil) && !e.hasTurn(c.Buyer) {

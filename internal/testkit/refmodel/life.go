@@ -104,6 +104,7 @@ func (m *model) postponeEvent(e *modelEvent, c *command.PostponeEvent) holdfast.
 	next.Details.Doors = c.Doors
 	next.Details.Starts = c.Starts
 	next.Details.Ends = c.Ends
+	next.Days = e.spec.DaysAfterPostponement(c.Starts)
 	sameStart := c.Starts == old.Starts
 	sameDeadline := until == e.spec.Postponed.RefundUntilMs
 	times := filter([]int64{c.Doors.UnixMs, c.Starts.UnixMs, c.Ends.UnixMs}, func(ms int64) bool { return ms != 0 })
@@ -116,7 +117,8 @@ func (m *model) postponeEvent(e *modelEvent, c *command.PostponeEvent) holdfast.
 		return holdfast.EventChanged
 	case !old.Starts.IsSet(), c.Starts.UnixMs <= m.wallMs, sameStart && len(e.postponements) == 0,
 		old.Doors.IsSet() && !c.Doors.IsSet(), old.Ends.IsSet() && !c.Ends.IsSet(),
-		until != 0 && (until <= m.wallMs || until > c.Starts.UnixMs), !slices.IsSorted(times):
+		until != 0 && (until <= m.wallMs || until > c.Starts.UnixMs), !slices.IsSorted(times),
+		len(next.Days) > 0 && next.Validate() != nil:
 		return holdfast.EventInvalid
 	case len(e.orders) > 0 && !c.Confirm:
 		return holdfast.ConfirmationRequired

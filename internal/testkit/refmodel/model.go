@@ -58,7 +58,7 @@ type model struct {
 }
 
 // modelLimits has the sizes of the shard's tables.
-type modelLimits struct{ outcomes, events, pictures, codes, joinBatches, waitlist, scans, unknownScans int }
+type modelLimits struct{ outcomes, events, pictures, codes, joinBatches, waitlist, ballotEntries, scans, unknownScans int }
 
 // modelOutcome is one record of the deduplication table.
 type modelOutcome struct {
@@ -119,6 +119,9 @@ func (m *model) beginEntry(index uint64, stepMicros uint32, wallMs int64) {
 func (m *model) finishEntry() {
 	for _, e := range m.arrived {
 		m.sweepOrders(e)
+	}
+	m.stepBallot()
+	for _, e := range m.arrived {
 		m.deleteOldRecords(e)
 		e.announceQueue()
 	}
@@ -173,7 +176,7 @@ func (m *model) decide(c command.Command) (r command.Result) {
 		defer m.updateDays()
 		defer m.offerWaitlists()
 		defer m.refundResalesOfShow(e)
-		if r.Outcome == holdfast.CommandReused { // the id of an offer or a transfer is in use
+		if r.Outcome == holdfast.CommandReused { // the id of an offer, an entry or a transfer is in use
 			break
 		}
 		m.dedupTable[id] = modelOutcome{contents, r.Outcome}

@@ -61,7 +61,7 @@ func (m *model) export(e *modelEvent, c *command.MoveEvent) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
-	case e.sale == holdfast.SaleOpen, slices.ContainsFunc(e.effects, isRefund),
+	case e.sale == holdfast.SaleOpen, slices.ContainsFunc(e.effects, isRefund), e.keepsEntrants(),
 		len(m.datesOf(e))+len(m.coldDatesOf(e)) > 1:
 		return holdfast.EventNotMovable
 	case m.suspended:

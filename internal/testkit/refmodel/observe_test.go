@@ -75,6 +75,7 @@ func (d *driver) observe(t *dice, m *fsm.Machine) {
 	for i, id := range model.eventIDs() {
 		d.observeEvent(t, m, stateView, model.events[id], events[i])
 		d.observeQueue(t, m, model.events[id])
+		d.observeBallots(t, m, stateView, model.events[id])
 		d.observeHolds(t, m, stateView, model.events[id])
 		d.observePayments(t, m, model.events[id])
 	}

@@ -258,6 +258,8 @@ func (m *model) reseatOrder(e *modelEvent, c *command.ReseatOrder) holdfast.Outc
 		return holdfast.EventClosed
 	case !e.areSeats(c.From) || !e.areSeats(c.To):
 		return holdfast.SelectionInvalid
+	case e.isSealed():
+		return holdfast.HallSealed
 	case h == nil:
 		return holdfast.OrderUnknown
 	}

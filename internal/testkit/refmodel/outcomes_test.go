@@ -18,7 +18,7 @@ const (
 	notOnSale = " event_not_open event_paused event_closed "
 	ofHold    = ofEvent + " hold_unknown hold_expired hold_released "
 	ofOwnHold = ofHold + " hold_not_yours hold_in_payment hold_already_sold "
-	ofSeats   = notOnSale + ` event_changed session_required code_required code_invalid code_used_up selection_invalid
+	ofSeats   = notOnSale + ` ballot_only hall_sealed event_changed session_required code_required code_invalid code_used_up selection_invalid
 		hold_too_large buyer_over_limit seat_restricted seat_sold seat_in_payment seat_held not_enough sold_out
 		wish_unmet seat_orphaned extra_unavailable wheelchair_limit companion_alone `
 	ofQueue  = ofEvent + " queue_not_open queue_ended "
@@ -35,7 +35,7 @@ var possibleOutcomes = map[string]string{
 	"release":         ofOwnHold,
 
 	"staff_hold": ofOwnHold + notOnSale + `event_changed selection_invalid seat_restricted seat_sold seat_in_payment
-		seat_held not_enough sold_out extra_unavailable`,
+		seat_held not_enough sold_out extra_unavailable hall_sealed`,
 	"mark_invoice_paid": ofEvent + "order_unknown invoice_not_open",
 	"cancel_invoice":    ofEvent + "order_unknown invoice_not_open ticket_used",
 
@@ -59,7 +59,7 @@ var possibleOutcomes = map[string]string{
 	"refund": ofEvent + `amount_mismatch order_unknown order_not_paid order_disputed seat_not_in_order refund_too_large
 		ledger_full ticket_used`,
 	"return_order": ofEvent + "order_unknown order_disputed return_not_allowed",
-	"reseat_order": ofEvent + "event_closed selection_invalid order_unknown seat_not_in_order seat_taken",
+	"reseat_order": ofEvent + "event_closed selection_invalid order_unknown seat_not_in_order seat_taken hall_sealed",
 	"move_tickets": ofOwnHold + `order_unknown order_not_paid seat_not_in_order ticket_not_valid ticket_used
 		move_not_allowed`,
 	"mail_order":     ofEvent + "order_unknown order_without_mail",
@@ -84,10 +84,10 @@ var possibleOutcomes = map[string]string{
 	"change_venue":   ofEvent + "event_conflict confirmation_required",
 	"cancel_event":   ofEvent + "event_conflict confirmation_required",
 	"delete_event":   ofEvent + "event_conflict",
-	"allocate":       ofEvent + "event_invalid seat_taken",
+	"allocate":       ofEvent + "event_conflict event_invalid seat_taken",
 	"set_sale":       ofEvent + "event_not_open event_closed",
-	"block":          ofEvent + "selection_invalid seat_taken",
-	"put_codes":      ofEvent + "codes_full code_invalid selection_invalid",
+	"block":          ofEvent + "selection_invalid seat_taken hall_sealed",
+	"put_codes":      ofEvent + "codes_full code_invalid selection_invalid hall_sealed",
 	"put_picture":    ofEvent + "event_changed pictures_full",
 	"move_event":     "event_unknown event_changed event_conflict events_full event_not_movable payments_paused",
 
@@ -99,10 +99,15 @@ var possibleOutcomes = map[string]string{
 		queue_paused sessions_full buyer_has_hold`,
 	"set_queue":   ofQueue + "queue_conflict",
 	"leave_queue": ofEvent + "queue_not_open queue_proof_invalid queue_entry_used buyer_has_hold",
-	"join_waitlist": ofQueue + notOnSale + `queue_not_drawn queue_proof_invalid queue_entry_used session_required
+	"join_waitlist": ofQueue + notOnSale + `ballot_only queue_not_drawn queue_proof_invalid queue_entry_used session_required
 		code_required selection_invalid hold_too_large buyer_has_hold buyer_over_limit waitlist_not_needed waitlist_full`,
 	"leave_waitlist": ofEvent + "queue_not_open",
 	"claim_offer":    ofOwnHold + "buyer_has_hold buyer_cooling_down buyer_over_limit",
+
+	"enter_ballot": ofEvent + notOnSale + `ballot_not_open code_required code_invalid code_used_up selection_invalid
+		hold_too_large buyer_over_limit ballot_full wheelchair_limit companion_alone`,
+	"leave_ballot": ofEvent,
+	"draw_ballot":  ofEvent + "event_paused ballot_not_open beacon_pending beacon_invalid",
 
 	"offload_event":  ofEvent + "event_not_finished payments_paused",
 	"finish_offload": "event_moved event_changed",

@@ -34,6 +34,9 @@ func (m *model) erasePerson(e *modelEvent, c *command.ErasePerson) holdfast.Outc
 	if w := first(e.waitlist, func(w *modelWaiter) bool { return w.byMail() && w.offer == c.Hold }); w != nil {
 		m.removeFromWaitlist(e, w.buyer)
 	}
+	if b, x := m.findEntry(c.Hold); x != nil && c.Hold.Event() == e.id {
+		b.withdraw(x)
+	}
 	if h := m.findOrder(e, c.Hold.Order()); h != nil && (h.hasAddress() || e.persons[c.Hold] != nil) {
 		m.callWebhook(h, modelEffect{reason: holdfast.NotificationErased})
 	}
@@ -66,8 +69,11 @@ func (e *modelEvent) eraseMailHash(id holdfast.HoldID) {
 	}
 }
 
-// person returns the personal data of a hold, an order or a waitlist entry of any event, or nil.
+// person returns the personal data of a hold, an order, or an entry of a waitlist or a ballot, or nil.
 func (m *model) person(id holdfast.HoldID) []byte {
+	if _, x := m.findEntry(id); x != nil {
+		return x.person
+	}
 	for _, e := range m.arrived {
 		if data := e.persons[id]; data != nil {
 			return data

@@ -23,7 +23,7 @@ import (
 type precedenceStep struct {
 	want  holdfast.Outcome
 	ask   string // the command under test, in transcript syntax
-	setup string // commands that run first and must succeed; may contain "wait 1s"
+	setup string // commands that run first and must succeed; may contain "wait 1s" and "at 5s"
 }
 
 // baseEvent is a test script command that creates an event with two paid rows, one row that costs nothing, and general
@@ -50,6 +50,16 @@ func changed(version, rules string) string {
 
 // queuedEvent creates the same event as baseEvent, with a queue.
 const queuedEvent = baseEvent + "per-hold=2 per-buyer=2 ttl=1h\n  queue idle=1h session=2h"
+
+// ballotEvent has a sale for everyone, and then a ballot for those with codes.
+const ballotEvent = `put 0
+  tier std 1000
+  section stalls std
+  row A 8
+  accessible ....wccc per-order=1
+  phase early opens=1s
+  phase members opens=10s codes ballot=20s draw-after=1s
+  rules per-hold=8 per-buyer=8`
 
 var precedenceCases = map[string][]precedenceStep{
 	"command id": {
@@ -401,6 +411,38 @@ var precedenceCases = map[string][]precedenceStep{
 		{holdfast.SeatTaken, "block A1 A2", ""},
 		{holdfast.OK, "block A2", ""},
 	},
+	"enter a ballot": {
+		{holdfast.EventUnknown, "evt_2 enter ann 9 in nowhere", ""},
+		{holdfast.EventNotOpen, "enter ann 9 in nowhere", ballotEvent},
+		{holdfast.EventPaused, "enter ann 9 in nowhere", "at 1s\nh = hold ann A1 A2\nsell h invoiced 2000eur\npause"},
+		{holdfast.BallotNotOpen, "enter ann 9 in nowhere", "open"},
+		{holdfast.CodeRequired, "enter ann 9 in nowhere", "at 10s\ncodes once uses=1\ncodes often"},
+		{holdfast.CodeInvalid, "enter ann 9 in nowhere code=other", ""},
+		{holdfast.CodeUsedUp, "enter ann 9 in nowhere code=once", "enter ben 1 code=once"},
+		{holdfast.SelectionInvalid, "enter ann 9 in nowhere code=often", ""},
+		{holdfast.HoldTooLarge, "enter ann 9 wheelchairs 2 code=often", ""},
+		{holdfast.BuyerOverLimit, "enter ann 8 wheelchairs 2 code=often", ""},
+		{holdfast.WheelchairLimit, "enter cid 8 wheelchairs 2 code=often", ""},
+		{holdfast.CompanionAlone, "enter cid 8 wheelchairs 1 code=often", ""},
+		{holdfast.OK, "enter cid 4 wheelchairs 1 code=often", ""},
+	},
+	"draw a ballot": {
+		{holdfast.EventUnknown, "evt_2 draw-ballot round 1", ""},
+		{holdfast.EventPaused, "draw-ballot round 1", ballotEvent + "\nat 10s\ncodes often\nenter ann 1 code=often\npause"},
+		{holdfast.BallotNotOpen, "draw-ballot round 1", "open"},
+		{holdfast.BeaconPending, "draw-ballot round 1", "at 20s"},
+		{holdfast.BeaconInvalid, "draw-ballot round 1", "at 21s"},
+		{holdfast.OK, "draw-ballot", ""},
+	},
+	"a sealed hall": {
+		{holdfast.BallotOnly, "hold ann A9", ballotEvent + "\nat 10s\ncodes often\nenter ann 1 code=often\nstaff-hold A1\nat 20s"},
+		{holdfast.SelectionInvalid, "staff-hold A1 and best 1 in nowhere", ""},
+		{holdfast.SelectionInvalid, "block A1 A9", ""},
+		{holdfast.HallSealed, "staff-hold A1", ""},
+		{holdfast.HallSealed, "block A1", ""},
+		{holdfast.HallSealed, "codes often revoked", ""},
+		{holdfast.OK, "codes another", ""},
+	},
 }
 
 func TestPrecedenceOfEveryOutcome(t *testing.T) {
@@ -459,6 +501,8 @@ func (s *transcript) mustApply(lines string) {
 		}
 		if d, ok := strings.CutPrefix(rest[0], "wait "); ok {
 			s.wait(duration(s.t, d))
+		} else if strings.HasPrefix(rest[0], "at ") {
+			s.block(rest[:1])
 		} else if r := s.apply(0, rest[:n])[0].result; r.Outcome != holdfast.OK {
 			s.t.Fatalf("%s: %s", rest[0], r.Outcome.String())
 		}

@@ -28,6 +28,8 @@ func TestMachineAgainstTheModel(t *testing.T) {
 	t.Run("directed scans", func(t *testing.T) { directedScans(newDice(t, 0), reached) })
 	t.Run("directed show", func(t *testing.T) { directedShow(newDice(t, 0), reached) })
 	t.Run("directed handovers", func(t *testing.T) { directedHandovers(newDice(t, 0), reached) })
+	t.Run("directed ballot", func(t *testing.T) { directedBallot(newDice(t, 0), reached) })
+	t.Run("ballots", func(t *testing.T) { playBallots(t, reached) })
 	var seeds []int
 	for seed := range runs + 300 {
 		seeds = append(seeds, seed)
@@ -60,7 +62,7 @@ func TestMachineAgainstTheModel(t *testing.T) {
 }
 
 // rareSeeds reach the outcomes that the first runs miss. With -v the test names them.
-var rareSeeds = []int{31, 36, 53, 61, 117, 124}
+var rareSeeds = []int{34, 35, 36, 40, 43, 44, 47, 61, 65, 117}
 
 var keepGoing = flag.Bool("keep-going", false, "go on with the next seed after a random run has failed")
 
@@ -90,23 +92,31 @@ func randomRun(t *dice, reached reachedPairs) {
 	}
 	for range stepsPerRun {
 		t.wallMs += one[int64](t, "time of day", 0, 1, 10, 50, 100)
-		e := one(t, "event", d.events...)
-		d.goTo(e.shard)
-		if d.model.cold[e.id] != nil {
-			d.continueOffload(t, e)
-			continue
-		}
-		if d.model.events[e.id] == nil && often(t, "go on moving", 3, 4) {
-			d.continueMove(t, e)
-			continue
-		}
-		d.keepSelling(t, e)
-		d.step(t, e)
-		if d.hasShows && often(t, "move tickets", 1, 4) {
-			d.goTo(e.shard)
-			d.changeDates(t, e)
-		}
+		d.visit(t, one(t, "event", d.events...))
 	}
+	d.endRun(t)
+}
+
+// visit gets an event back if it is offloaded or moving, and otherwise does something to it.
+func (d *driver) visit(t *dice, e *modelEvent) {
+	d.goTo(e.shard)
+	if d.model.cold[e.id] != nil {
+		d.continueOffload(t, e)
+		return
+	}
+	if d.model.events[e.id] == nil && often(t, "go on moving", 3, 4) {
+		d.continueMove(t, e)
+		return
+	}
+	d.keepSelling(t, e)
+	d.step(t, e)
+	if d.hasShows && often(t, "move tickets", 1, 4) {
+		d.goTo(e.shard)
+		d.changeDates(t, e)
+	}
+}
+
+func (d *driver) endRun(t *dice) {
 	for _, e := range d.events {
 		d.latePayments(t, e)
 	}
@@ -203,6 +213,9 @@ func (d *driver) newEvent(t *dice) *command.PutEvent {
 	c := &command.PutEvent{Header: d.header(d.lastEvent), Spec: drawSpec(t, d.lastEvent)}
 	if d.hasShows {
 		c.Spec.Details.Show = "gala-1"
+	}
+	if d.ballotPhases != nil {
+		d.addBallots(t, &c.Spec)
 	}
 	return c
 }

@@ -229,6 +229,7 @@ func (m *model) checkJoinCode(
 func (m *model) applySchedule(e *modelEvent) {
 	m.followEnd(e)
 	m.changePhase(e)
+	m.followBallots(e)
 	if e.spec.Status == eventspec.StatusDraft {
 		return
 	}
@@ -266,6 +267,7 @@ func (m *model) changeSale(e *modelEvent, to holdfast.SaleState) {
 		}
 	}
 	m.updateTurnClocks(e)
+	m.followBallots(e)
 	e.mayHaveOffers()
 	e.revision++
 }

@@ -79,6 +79,10 @@ var ruleOf = byKind(
 	forEvent((*model).leaveWaitlist),
 	forEvent((*model).claimOffer),
 
+	forShard((*model).enterBallot),
+	forEvent((*model).leaveBallot),
+	forEvent((*model).drawBallot),
+
 	forShard(func(*model, *modelEvent, *command.HashState) holdfast.Outcome { return holdfast.OK }),
 )
 

@@ -1,6 +1,7 @@
 package refmodel
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -49,6 +50,11 @@ func (s *transcript) parse(line string, below []string) (label string, c command
 		cmd := &command.Hold{Header: h, Buyer: s.buyer(args[0])}
 		cmd.Code, args = accessCode(args)
 		cmd.Allocation, cmd.Selections = s.wants(h.Event, args[1:])
+		c = cmd
+	case "staff-hold":
+		need(1)
+		cmd := &command.StaffHold{Header: h}
+		cmd.Allocation, cmd.Selections = s.wants(h.Event, args)
 		c = cmd
 	case "swap":
 		need(3)
@@ -108,7 +114,7 @@ func (s *transcript) parse(line string, below []string) (label string, c command
 	case "hash-state":
 		c = &command.HashState{Header: h}
 	default:
-		if c = s.parseQueue(h, verb, args); c == nil {
+		if c = cmp.Or(s.parseQueue(h, verb, args), s.parseBallot(h, verb, args)); c == nil {
 			s.t.Fatalf("%q: unknown command %q", line, verb)
 		}
 	}
@@ -309,6 +315,8 @@ func (s *transcript) spec(event holdfast.EventID, lines []string) eventspec.Spec
 		switch verb {
 		case "name":
 			spec.Name = args[0]
+		case "show":
+			spec.Details.Show = args[0]
 		case "title":
 			spec.Title = strings.Join(args, " ")
 		case "currency":
@@ -523,6 +531,14 @@ func (s *transcript) phase(spec *eventspec.Spec, args []string) eventspec.Phase 
 		case "waiting-room":
 			p.WaitingRoom = true
 			p.JoinLeadMs = uint32(duration(s.t, value).Milliseconds())
+		case "ballot":
+			p.Ballot.Closes.UnixMs = instant()
+		case "draw-after":
+			p.Ballot.DrawDelayMs = uint32(duration(s.t, value).Milliseconds())
+		case "beacon":
+			p.Ballot.Beacon = chainOf(uint32(duration(s.t, value).Milliseconds()))
+		case "pay-within":
+			p.Ballot.PayWithinMs = uint32(duration(s.t, value).Milliseconds())
 		default:
 			s.t.Fatalf("unknown property %q of a phase", arg)
 		}

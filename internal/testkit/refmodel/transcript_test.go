@@ -28,7 +28,7 @@ import (
 //	h1 for 5s = hold ann A1              the command is valid for 5 s instead of 30 s
 //	h1 key press = hold ann A1           the command has the idempotency key "press"
 //	hold ann sponsor: A1 and best 2 in stalls of vip adjacent and general 3 floor
-//	swap ann h1 A3 A4
+//	swap ann h1 A3 A4, staff-hold A1
 //	types ann h1 A1=child A2=adult       chooses price types
 //	extend ann h1, release ann h1
 //	pay ann h1 #1 5000eur                begins the first payment attempt
@@ -150,6 +150,8 @@ func (s *transcript) block(lines []string) string {
 		return s.showQueueEntry(rest)
 	case "record":
 		return s.showRecord()
+	case "ballot":
+		return s.showBallot()
 	case "restart":
 		s.machine = restart(s.t, s.cfg, s.machine)
 		return ""
@@ -205,6 +207,7 @@ func (s *transcript) apply(step time.Duration, lines []string) (answers []answer
 		}
 	}
 	s.model.finishEntry()
+	s.model.learnDigests(s.t, s.machine)
 	for _, v := range s.machine.Check() {
 		s.t.Errorf("%s", v)
 	}

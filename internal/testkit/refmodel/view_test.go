@@ -25,6 +25,8 @@ func modelFor(cfg fsm.Config) *model {
 		scans:        cmp.Or(4*cfg.TablesMax, holdfast.ScansPerEventMax),
 		joinBatches:  cmp.Or(cfg.TablesMax, holdfast.JoinBatchesMax),
 		waitlist:     cmp.Or(cfg.TablesMax, holdfast.WaitlistMax),
+
+		ballotEntries: cmp.Or(cfg.TablesMax, holdfast.BallotEntriesMax),
 	})
 }
 
@@ -49,7 +51,7 @@ func (m *model) hasTimers() bool {
 			return true
 		}
 	}
-	return len(m.dedupTable) > 0 ||
+	return len(m.dedupTable) > 0 || len(m.ballotsWithWork()) > 0 ||
 		slices.ContainsFunc(m.allEffects(), func(x *modelEffect) bool { return !x.dead && x.notBefore > m.clock })
 }
 
@@ -146,9 +148,9 @@ func (m *model) queueView(e *modelEvent) holdfast.Queue {
 	return v
 }
 
-// sweepIsDue reports whether orders will be notified when the entry ends.
+// sweepIsDue reports whether orders will be notified, or a ballot gets a step, when the entry ends.
 func (m *model) sweepIsDue() bool {
-	return slices.ContainsFunc(m.arrived, func(e *modelEvent) bool { return len(e.toTell) > 0 })
+	return m.nextBallot() != nil || slices.ContainsFunc(m.arrived, func(e *modelEvent) bool { return len(e.toTell) > 0 })
 }
 
 // usesWaitlist reports whether a buyer is on the waitlist, or has last been offered seats by mail.

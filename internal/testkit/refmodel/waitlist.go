@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"slices"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -55,9 +56,8 @@ func (e *modelEvent) waitlistRank(buyer holdfast.BuyerID) int {
 }
 
 func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Outcome {
-	paidFor := func(p *modelPayment) bool { return p.hold == c.Offer && p.attempt == 1 && !p.unmatched }
 	switch {
-	case !c.Offer.IsZero() && (m.person(c.Offer) != nil || m.holds[c.Offer] != nil || slices.ContainsFunc(m.allPayments(), paidFor)):
+	case !c.Offer.IsZero() && m.isOfferIDInUse(c.Offer):
 		return holdfast.CommandReused
 	case e == nil:
 		return holdfast.EventUnknown
@@ -95,6 +95,11 @@ func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Ou
 	return holdfast.OK
 }
 
+func (m *model) isOfferIDInUse(id holdfast.HoldID) bool {
+	paidFor := func(p *modelPayment) bool { return p.hold == id && p.attempt == 1 && !p.unmatched }
+	return m.person(id) != nil || m.holds[id] != nil || slices.ContainsFunc(m.allPayments(), paidFor)
+}
+
 // checkTurnForWaitlist returns why the sale or the queue keeps a buyer from joining the waitlist, or 0.
 func (m *model) checkTurnForWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Outcome {
 	unsold := func(u holdfast.SeatIndex) bool {
@@ -105,6 +110,8 @@ func (m *model) checkTurnForWaitlist(e *modelEvent, c *command.JoinWaitlist) hol
 	switch {
 	case e.sale != holdfast.SaleOpen:
 		return e.saleRefusal()
+	case e.inBallotPhase():
+		return holdfast.BallotOnly
 	case c.WithoutEntry && !e.queueSpec().Enabled:
 	case room.checkQueueDrawn() != holdfast.OK:
 		return room.checkQueueDrawn()
@@ -114,13 +121,19 @@ func (m *model) checkTurnForWaitlist(e *modelEvent, c *command.JoinWaitlist) hol
 	case c.WithoutEntry && q.state != holdfast.QueueOver && q.calledUpTo < q.tail && len(filter(e.sellable(), unsold)) > 0:
 		return holdfast.SessionRequired
 	}
-	if e.queue != nil {
-		if v := q.visitors[c.Key.Buyer()]; v != nil &&
-			(v.state == holdfast.EntryFinished || v.state == holdfast.EntryLeft) {
-			return holdfast.QueueEntryUsed
-		}
+	if e.hasUsedQueueEntry(c.Key.Buyer()) {
+		return holdfast.QueueEntryUsed
 	}
 	return 0
+}
+
+// hasUsedQueueEntry reports whether a buyer has finished in the event's own queue, or has left it.
+func (e *modelEvent) hasUsedQueueEntry(buyer holdfast.BuyerID) bool {
+	if e.queue == nil || e.queue.visitors[buyer] == nil {
+		return false
+	}
+	state := e.queue.visitors[buyer].state
+	return state == holdfast.EntryFinished || state == holdfast.EntryLeft
 }
 
 // checkWaiter returns why a buyer cannot wait for these seats, or 0.
@@ -171,17 +184,31 @@ func (m *model) dropWaiters(e *modelEvent, goes func(*modelWaiter) bool) {
 	}
 }
 
-// mayHaveOffers notes that the event's waitlist must be served when the current command is done.
+// mayHaveOffers notes that the event's ballots and its waitlist must be served when the current command is done.
 func (e *modelEvent) mayHaveOffers() {
-	if m := e.shard; len(e.waitlist) > 0 && !slices.Contains(m.offersDue, e) {
+	e.mayHaveSeatsForEntries(func(*modelBallot) bool { return true })
+	e.queueOffers()
+}
+
+// queueOffers is mayHaveOffers without a new search for the entries of ballots.
+func (e *modelEvent) queueOffers() {
+	mayHaveWaiters := len(e.waitlist) > 0 || e.spec.BallotPhaseAt(0) >= 0
+	if m := e.shard; mayHaveWaiters && !slices.Contains(m.offersDue, e) {
 		m.offersDue = append(m.offersDue, e)
 	}
 }
 
-// offerWaitlists offers seats that have become free to buyers on the waitlists, by creating holds for them.
+// offerWaitlists offers seats that have become free to the entries of ballots, and then to buyers on the waitlists.
 func (m *model) offerWaitlists() {
-	for _, e := range m.offersDue {
-		if e.sale != holdfast.SaleOpen || m.suspended || e.audience() != eventspec.ForEveryone {
+	for len(m.offersDue) > 0 {
+		e := m.offersDue[0]
+		for _, b := range e.ballotsOfShow() {
+			if !m.suspended && b.getsSeatsOf(e) {
+				m.serveEntries(b)
+			}
+		}
+		m.offersDue = m.offersDue[1:]
+		if e.sale != holdfast.SaleOpen || m.suspended || e.audience() != eventspec.ForEveryone || e.inBallotPhase() {
 			continue
 		}
 		for _, w := range slices.Clone(e.waitlist) {
@@ -198,18 +225,13 @@ func (m *model) offerWaitlists() {
 			}
 		}
 	}
-	m.offersDue = nil
 }
 
 func (m *model) makeOffer(w *modelWaiter, h *modelHold) {
 	e := h.event
-	lastsMs := int64(e.queueRules().OfferMs)
+	lasts := ms(e.queueRules().OfferMs)
 	if w.byMail() {
-		// Shortly before the event, the buyer gets half of the time that is left.
-		lastsMs = int64(cmp.Or(e.spec.WaitlistOfferMs, eventspec.WaitlistOfferMsDefault))
-		if e.spec.Details.Starts.IsSet() {
-			lastsMs = min(lastsMs, max((e.spec.Details.Starts.UnixMs-m.wallMs)/2, eventspec.OfferMsDefault))
-		}
+		lasts = e.mailedOfferTime(m.wallMs, cmp.Or(e.spec.WaitlistOfferMs, eventspec.WaitlistOfferMsDefault))
 		m.addEffect(e, modelEffect{
 			kind:   holdfast.EffectReceipt,
 			reason: holdfast.NotificationOffered,
@@ -224,10 +246,29 @@ func (m *model) makeOffer(w *modelWaiter, h *modelHold) {
 		binary.BigEndian.PutUint64(h.id[8:], uint64(e.phase)<<40|e.queue.offers)
 		h.id = holdfast.HoldID(holdfast.CommandID(h.id).ForEvent(e.id))
 	}
-	m.addHold(h, m.clock.Add(ms(uint32(lastsMs))))
+	m.addOffer(h, m.clock.Add(lasts))
 	m.removeFromWaitlist(e, w.buyer)
-	if q := e.queue; q != nil && q.visitors[w.buyer] != nil && q.visitors[w.buyer].state != holdfast.EntryAdmitted {
-		q.visitors[w.buyer].state = holdfast.EntryOffered
+}
+
+// mailedOfferTime returns how long an offer lasts that is mailed at a time. Shortly before the event, the buyer gets half of
+// the time that is left.
+func (e *modelEvent) mailedOfferTime(mailMs int64, usualMs uint32) time.Duration {
+	if starts := e.spec.Details.Starts; starts.IsSet() {
+		return ms(uint32(min(int64(usualMs), max((starts.UnixMs-mailMs)/2, eventspec.OfferMsDefault))))
+	}
+	return ms(usualMs)
+}
+
+// addOffer is addHold for a buyer who has not asked for the seats just now.
+func (m *model) addOffer(h *modelHold, deadline holdfast.Clock) {
+	m.addHold(h, deadline)
+	q := h.event.queue
+	if q == nil {
+		return
+	}
+	q.changed = true
+	if v := q.visitors[h.buyer]; v != nil && v.state != holdfast.EntryAdmitted {
+		v.state = holdfast.EntryOffered
 	}
 }
 

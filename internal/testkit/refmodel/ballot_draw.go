@@ -1,0 +1,288 @@
+package refmodel
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"maps"
+	"math/bits"
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file has the work that follows a ballot's close: see docs/reference/ballot-record.md. At the end of a log entry, one
+// ballot gets one step. The model's ballots are so small that a step finishes a stage.
+
+// ballotStepGap is the least time between two steps of a ballot, except for the seal and the draw.
+const ballotStepGap = 50 * time.Millisecond
+
+func (b *modelBallot) isUrgent() bool {
+	return b.state == holdfast.BallotClosed || b.state == holdfast.BallotDrawing
+}
+
+// ballotsWithWork returns the ballots that a step would get further.
+func (m *model) ballotsWithWork() (all []*modelBallot) {
+	for _, e := range m.arrived {
+		all = append(all, filter(e.ballots, func(b *modelBallot) bool {
+			hasNews := b.state == holdfast.BallotDecided && (b.searchIsDue || !b.losersAreTold)
+			return !m.suspended && !b.erased && (b.isUrgent() || b.ended || hasNews)
+		})...)
+	}
+	return all
+}
+
+// nextBallot returns the ballot that gets a step if the log entry ends now, or nil.
+func (m *model) nextBallot() *modelBallot {
+	due := filter(m.ballotsWithWork(), func(b *modelBallot) bool {
+		return b.isUrgent() || b.steppedAt.Add(ballotStepGap) <= m.clock
+	})
+	if len(due) == 0 {
+		return nil
+	}
+	return slices.MinFunc(due, func(a, b *modelBallot) int { return cmp.Compare(a.steppedAt, b.steppedAt) })
+}
+
+func (m *model) stepBallot() {
+	b := m.nextBallot()
+	if b == nil {
+		return
+	}
+	b.steppedAt = m.clock
+	switch {
+	case b.ended:
+		b.erased = true
+		for _, x := range b.entries() {
+			x.person = nil
+		}
+	case b.state == holdfast.BallotClosed:
+		m.seal(b)
+	case b.state == holdfast.BallotDrawing:
+		m.allocateSeats(b)
+	default:
+		m.serveEntries(b)
+		m.tellLosers(b)
+	}
+	m.offerWaitlists()
+}
+
+func (m *model) seal(b *modelBallot) {
+	for _, date := range b.sealedDates {
+		b.halls = append(b.halls, date.sealedCopy(b.key.ClosesMs-1))
+	}
+	for _, x := range b.entries() {
+		x.codeIn = map[*modelEvent]holdfast.AccessCode{}
+		for i, date := range b.sealedDates {
+			x.excluded = x.excluded || !m.mayHoldMore(date, x)
+			if code, mayBuy := m.accessOf(date, x); mayBuy {
+				x.codeIn[b.halls[i]] = code
+			}
+		}
+	}
+	b.sealedMs = m.wallMs
+	b.setState(holdfast.BallotSealed)
+}
+
+// sealedCopy returns the event's seats, rules and codes, on a shard of their own whose wall clock stands at a time. Taken seats,
+// and those that wait for their resale, are held there.
+func (e *modelEvent) sealedCopy(atMs int64) *modelEvent {
+	hall := &modelEvent{id: e.id, shard: &model{wallMs: atMs}, phase: phaseAt(&e.spec, atMs), codes: maps.Clone(e.codes)}
+	hall.units = slices.Clone(e.units)
+	hall.spec = e.spec
+	for _, section := range e.rows {
+		var rows []*modelRow
+		for _, row := range section {
+			rows = append(rows, &modelRow{row.units, row.taken})
+		}
+		hall.rows = append(hall.rows, rows)
+	}
+	hall.shard.updateAllocations(hall)
+	hall.setUnits(e.unitsWhere(func(u holdfast.SeatIndex) bool { return e.isTaken(u) || e.isReturnedSeat(u) }), &modelHold{},
+		holdfast.Held)
+	hall.setUnits(hall.unitsWhere(func(u holdfast.SeatIndex) bool { return !hall.isTaken(u) && hall.daysAreOver(u) }), nil,
+		holdfast.Blocked)
+	return hall
+}
+
+// mayHoldMore reports whether the limits of a person let an entry's buyer have a hold for its tickets.
+func (m *model) mayHoldMore(e *modelEvent, x *modelEntrant) bool {
+	limit := int(e.rules().SeatsPerBuyer)
+	return !m.hasOtherHold(e, x.buyer) && (limit == 0 || m.ticketsInShow(e, x.buyer)+x.wish.TicketCount() <= limit)
+}
+
+// accessOf returns the access code that an entry can use on a date now, or zero, and whether it may buy there.
+func (m *model) accessOf(e *modelEvent, x *modelEntrant) (_ holdfast.AccessCode, mayBuy bool) {
+	code, outcome := m.checkAccess(e, holdfast.Public, x.code, holdfast.AccessCode{})
+	if outcome != holdfast.OK || len(e.codes[code].Seats) > 0 {
+		return holdfast.AccessCode{}, e.audience() == eventspec.ForEveryone
+	}
+	return code, true
+}
+
+func (b *modelBallot) shuffle() {
+	b.drawn = b.entries()
+	for i := range b.drawn {
+		hash := sha256.Sum256(binary.BigEndian.AppendUint32(b.seed[:], uint32(i)))
+		ahead, _ := bits.Mul64(binary.BigEndian.Uint64(hash[:]), uint64(len(b.drawn)-i))
+		j := i + int(ahead)
+		b.drawn[i], b.drawn[j] = b.drawn[j], b.drawn[i]
+	}
+}
+
+// allocateSeats makes the first allocation in the sealed halls, and offers the awards that are still possible.
+func (m *model) allocateSeats(b *modelBallot) {
+	b.shuffle()
+	for _, x := range filter(b.drawn, func(x *modelEntrant) bool { return !x.excluded }) {
+		h := x.awardIn(b.halls)
+		if h == nil {
+			continue
+		}
+		h.event.setUnits(h.units, &modelHold{}, holdfast.Held)
+		x.awardedOn = h.event.id
+		x.award = slices.Clone(h.units)
+
+		e := m.events[h.event.id]
+		h.event = e
+		isFree := len(filter(h.units, func(u holdfast.SeatIndex) bool { return e.units[u].state != holdfast.Free })) == 0
+		isPossible := e.sale != holdfast.SaleClosed && isFree && e.checkDays(h.units, nil) == holdfast.OK &&
+			m.codeOutcome(e, h.code) != holdfast.CodeUsedUp
+		if isPossible && m.mayOfferTo(e, x) {
+			x.won = true
+			m.offerToEntry(b, x, h)
+		}
+	}
+	b.decidedMs = m.wallMs
+	b.searchIsDue = true
+	b.setState(holdfast.BallotDecided)
+	m.followBallots(b.host)
+}
+
+// awardIn returns the hold that the entry gets in the first sealed hall that has seats for it, or nil.
+func (x *modelEntrant) awardIn(halls []*modelEvent) *modelHold {
+	for _, hall := range wishedDates(&x.wish, halls) {
+		if code, mayBuy := x.codeIn[hall]; mayBuy {
+			if h := x.bestHold(hall, code); h != nil {
+				return h
+			}
+		}
+	}
+	return nil
+}
+
+// bestHold returns the hold that the entry's wish would get on a date or in a sealed hall, or nil.
+func (x *modelEntrant) bestHold(e *modelEvent, code holdfast.AccessCode) *modelHold {
+	asked := holdfast.Public
+	if x.wish.Wheelchairs > 0 {
+		asked = e.spec.Accessible.Allocation
+	}
+	selections := x.selections(e)
+	if selections == nil || !e.validSelections(asked, selections) || x.wish.TicketCount() > int(e.rules().SeatsPerHold) {
+		return nil
+	}
+	h, outcome := e.shard.choose(e.newHold(x.id.BallotOffer(e.id), x.buyer), asked, code, selections)
+	if outcome != holdfast.OK {
+		return nil
+	}
+	return h
+}
+
+// selections returns the entry's wish with the numbers of a date, or nil if that has none of its sections.
+func (x *modelEntrant) selections(e *modelEvent) (selections []command.SeatSelection) {
+	for _, kind := range x.wish.Tickets {
+		selections = append(selections,
+			command.SeatSelection{Kind: command.SelectGeneral, Section: e.ticketSection(kind.Section), Count: kind.Count})
+	}
+	if selections != nil {
+		return selections
+	}
+	wish := &command.Wish{PriceMaxMinor: x.wish.PriceMaxMinor, Wheelchairs: x.wish.Wheelchairs}
+	for _, name := range x.wish.Sections {
+		wish.Sections = append(wish.Sections, e.ticketSection(name))
+	}
+	wish.Sections = without(wish.Sections, holdfast.AnySection)
+	if x.wish.OrAnywhere || len(x.wish.Sections) == 0 {
+		wish.Sections = append(wish.Sections, holdfast.AnySection)
+	}
+	if len(wish.Sections) == 0 {
+		return nil
+	}
+	return []command.SeatSelection{{Kind: command.SelectWish, Count: x.wish.Count, Adjacent: !x.wish.AllowSplit, Wish: wish}}
+}
+
+func (m *model) mayOfferTo(e *modelEvent, x *modelEntrant) bool {
+	return x.isWaiting() && m.mayHoldMore(e, x) && !e.hasUsedQueueEntry(x.buyer) && !m.isOfferIDInUse(x.id.BallotOffer(e.id))
+}
+
+// offerToEntry adds an entry's hold, and its mail. The time to pay begins when the mail has its turn.
+func (m *model) offerToEntry(b *modelBallot, x *modelEntrant, h *modelHold) {
+	e := h.event
+	x.offeredOn = e
+	mail := m.addEffect(b.host,
+		modelEffect{kind: holdfast.EffectReceipt, reason: holdfast.NotificationBallotOffer, offer: x.id, urgent: true})
+	mail.notBefore = max(b.nextMailAt, m.clock)
+	b.nextMailAt = mail.notBefore + b.mailGap
+
+	usualMs := e.spec.Phases[e.spec.PhaseOfBallot(&b.key)].Ballot.PayWithin()
+	mailMs := m.wallMs + m.clock.Until(mail.notBefore).Milliseconds()
+	m.addOffer(h, mail.notBefore.Add(e.mailedOfferTime(mailMs, usualMs)))
+}
+
+func (m *model) tellLosers(b *modelBallot) {
+	for _, x := range b.drawn {
+		if x.isWaiting() && !b.losersAreTold {
+			m.addEffect(b.host, modelEffect{kind: holdfast.EffectReceipt, reason: holdfast.NotificationBallotLost, offer: x.id})
+		}
+	}
+	b.losersAreTold = true
+}
+
+// getsSeatsOf reports whether the waiting entries are offered a date's free seats now.
+func (b *modelBallot) getsSeatsOf(e *modelEvent) bool {
+	phase := e.spec.PhaseOfBallot(&b.key)
+	isLaterSale := e.phase > phase && !e.inBallotPhase() && e.audience() == eventspec.ForEveryone
+	return b.state == holdfast.BallotDecided && !b.ended && e.sale == holdfast.SaleOpen && phase >= 0 &&
+		(e.phase == phase || isLaterSale)
+}
+
+// cameAfter reports whether a seat is on public sale in a later phase, but was not in the ballot.
+func (b *modelBallot) cameAfter(e *modelEvent, u holdfast.SeatIndex) bool {
+	soldAs := (&model{wallMs: b.key.ClosesMs - 1}).computeSoldAs(e)
+	return !e.inBallotPhase() && e.units[u].allocation == holdfast.Public && soldAs[e.units[u].specAllocation] != holdfast.Public
+}
+
+// mayHaveSeatsForEntries notes a search for each ballot that gets the event's seats, if it cares for the change.
+func (e *modelEvent) mayHaveSeatsForEntries(cares func(*modelBallot) bool) {
+	for _, b := range e.ballotsOfShow() {
+		if b.getsSeatsOf(e) && cares(b) && slices.ContainsFunc(b.drawn, (*modelEntrant).isWaiting) {
+			b.searchIsDue = true
+		}
+	}
+}
+
+// serveEntries offers free seats to the waiting entries, by position, if a search is due.
+func (m *model) serveEntries(b *modelBallot) {
+	if !b.searchIsDue {
+		return
+	}
+	b.searchIsDue = false
+	for _, x := range b.drawn {
+		for _, date := range wishedDates(&x.wish, filter(b.dates(), b.getsSeatsOf)) {
+			code, mayBuy := m.accessOf(date, x)
+			if !mayBuy || !m.mayOfferTo(date, x) {
+				continue
+			}
+			cameAfter := func(u holdfast.SeatIndex) bool { return b.cameAfter(date, u) }
+			if h := x.bestHold(date, code); h != nil && !slices.ContainsFunc(h.units, cameAfter) {
+				m.offerToEntry(b, x, h)
+			}
+		}
+	}
+	for _, date := range b.dates() {
+		if len(date.waitlist) > 0 {
+			date.queueOffers()
+		}
+	}
+}

@@ -1,0 +1,296 @@
+package refmodel
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+)
+
+// This file generates ballots and their commands, and plays them beside everything else that can happen to an event.
+
+// playBallots makes random runs whose events have ballots.
+func playBallots(t *testing.T, reached reachedPairs) {
+	seen := map[string]bool{}
+	runs := soak.Pick(16, 3000)
+	ran := 0
+	for seed := range runs {
+		ok := t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+			ran++
+			for what, isReached := range ballotRun(newDice(t, seed), reached) {
+				seen[what] = seen[what] || isReached
+			}
+		})
+		if !ok && !*keepGoing {
+			return
+		}
+	}
+	if missing := filter(ballotMilestones, func(what string) bool { return !seen[what] }); len(missing) > 0 && ran == runs {
+		t.Errorf("no run has reached %q; they reached %q", missing, slices.Sorted(maps.Keys(seen)))
+	}
+}
+
+func ballotRun(t *dice, reached reachedPairs) (seen map[string]bool) {
+	d := newDriver(t, fsm.Config{TablesMax: one(t, "size", 0, 0, 0, 0, 0, 3)}, reached)
+	d.hasShows = often(t, "shows", 2, 3)
+	d.ballotPhases = drawBallotPhases(t)
+	for len(d.events) < 3 {
+		d.setUpEvent(t)
+	}
+	for range 45 {
+		t.wallMs += one[int64](t, "time of day", 1, 50, 50, 100, 100)
+		if often(t, "the clock jumps", 1, 60) {
+			t.wallMs += 700
+		}
+		d.visit(t, one(t, "event", d.events...))
+		e := one(t, "event", d.events...)
+		d.goTo(e.shard)
+		if d.model.events[e.id] != nil {
+			d.helpBallot(t, e)
+		}
+	}
+	d.endRun(t)
+	return d.seen
+}
+
+// drawBallotPhases returns a ballot, usually after a sale and before another sale or ballot.
+func drawBallotPhases(t *dice) (phases []eventspec.Phase) {
+	at := func(ms int64) eventspec.LocalTime { return eventspec.LocalTime{UnixMs: t.wallMs + ms} }
+	ballot := func(opensMs int64) eventspec.Phase {
+		p := eventspec.Phase{Opens: at(opensMs),
+			Audience: one(t, "audience", eventspec.ForEveryone, eventspec.ForEveryone, eventspec.ForEveryone,
+				eventspec.ForCodes, eventspec.ForAddresses),
+			Ballot: eventspec.BallotRules{Closes: at(opensMs + 450), DrawDelayMs: one[uint32](t, "delay", 0, 0, 200)}}
+		if p.Audience == eventspec.ForAddresses {
+			p.Addresses = invited
+		}
+		if often(t, "beacon", 1, 3) {
+			p.Ballot.Beacon = chainOf(100)
+		}
+		return p
+	}
+	if often(t, "a sale before", 2, 3) {
+		phases = append(phases, eventspec.Phase{Opens: at(-100)})
+	}
+	phases = append(phases, ballot(int64(100+300*len(phases))))
+	switch word(t, "afterwards", "nothing sale sale queue codes ballot") {
+	case "sale":
+		phases = append(phases, eventspec.Phase{Opens: at(1800)})
+	case "queue":
+		phases = append(phases, eventspec.Phase{Opens: at(1900), WaitingRoom: true, JoinLeadMs: 200})
+	case "codes":
+		phases = append(phases, eventspec.Phase{Opens: at(1800), Audience: eventspec.ForCodes})
+	case "ballot":
+		phases = append(phases, ballot(1500), eventspec.Phase{Opens: at(2500)})
+	}
+	return phases
+}
+
+// addBallots gives a new event the run's phases, with limits and an end of its own. Its hall is usually too small for all
+// entrants, and shares some names of sections with the other dates.
+func (d *driver) addBallots(t *dice, s *eventspec.Spec) {
+	if often(t, "a festival", 1, 8) {
+		festival := drawFestival(t)
+		festival.Name = s.Name
+		festival.Organization = s.Organization
+		festival.PaymentRules.Account = s.Organization
+		festival.Details.Show = s.Details.Show
+		*s = festival
+	} else if often(t, "common names", 3, 4) {
+		s.Sections[0].Name = "front"
+		s.Sections[1].Name = "back"
+	}
+	s.Status = one(t, "status", eventspec.StatusUnset, eventspec.StatusUnset, eventspec.StatusUnset, s.Status)
+	s.Queue = eventspec.QueueRules{Enabled: true, Identity: eventspec.ByLink}
+	s.Phases = slices.Clone(d.ballotPhases)
+	for i := range s.Phases {
+		p := &s.Phases[i]
+		p.Name = fmt.Sprint(i) // as in drawPhases, because the model does not know renamed phases
+		p.SeatsPerOrder = one[uint8](t, "per order", 0, 0, 0, 3)
+		p.SeatsPerPerson = one[uint16](t, "per person", 0, 0, 5)
+		for a := range holdfast.AllocationIndex(1 + len(s.Allocations)) {
+			if a == holdfast.Public && often(t, "public seats", 7, 8) || a != s.Accessible.Allocation && often(t, "on sale", 1, 3) {
+				p.Allocations = append(p.Allocations, a)
+			}
+		}
+		if p.IsBallot() {
+			p.Ballot.PayWithinMs = one[uint32](t, "pay within", 0, 2500, 20_000)
+		}
+		if p.IsBallot() && often(t, "an early end", 1, 6) {
+			p.Closes.UnixMs = p.Ballot.Closes.UnixMs + int64(p.Ballot.DrawDelayMs) + 100
+		}
+		if p.IsBallot() && p.Closes.IsSet() && i+1 < len(s.Phases) {
+			s.Phases[i+1].Opens.UnixMs = p.Closes.UnixMs + int64(s.Phases[i+1].JoinLeadMs)
+		}
+	}
+	if err := s.Validate(); err != nil {
+		t.Fatalf("the generator made an invalid event: %v", err)
+	}
+}
+
+// helpBallot does what is due in the event's ballot, or gets in its way.
+func (d *driver) helpBallot(t *dice, e *modelEvent) {
+	b := e.ballotIn(e.spec.BallotPhaseAt(d.model.wallMs))
+	switch {
+	case b == nil && !e.inBallotPhase():
+		d.purchases(t, e)
+	case b == nil || b.state == holdfast.BallotOpen:
+		d.commands(t, e, "ballot", 12)
+	case often(t, "restore", 1, 5):
+		d.restore(t)
+	case often(t, "a restore from a backup", 1, 12):
+		d.send(t, &command.SetRestoreEpoch{Header: d.header(0), RestoreEpoch: d.model.epoch + 1})
+	case b.sealsItsHalls() && often(t, "draw", 1, 2):
+		d.send(t, d.drawBallot(t, d.header(e.id), e))
+	case b.sealsItsHalls():
+		for range 3 {
+			d.commands(t, e, word(t, "meanwhile", "holds holds event event orders tickets payments ballot"), 4)
+		}
+	case often(t, "decline", 1, 3):
+		d.do(t, drawStep(t), 2, func() command.Command { return d.release(t, d.header(e.id), e) })
+	default:
+		d.purchases(t, e)
+	}
+	if b != nil && b.state == holdfast.BallotOpen && b.key.ClosesMs < t.wallMs+100 && often(t, "close during a restore", 1, 4) {
+		d.send(t, &command.SetRestoreEpoch{Header: d.header(0), RestoreEpoch: d.model.epoch + 1})
+	}
+}
+
+func (d *driver) enterBallot(t *dice, h command.Header, e *modelEvent) command.Command {
+	d.offers++
+	c := &command.EnterBallot{Header: h, Buyer: drawBuyer(t), Wish: d.ballotWish(t, e), Code: drawCode(t, e),
+		Entry:  holdfast.NewBallotEntryID(h.Event, time.UnixMilli(transcriptStart), [6]byte{0xBA, byte(d.offers >> 8), byte(d.offers)}),
+		Person: []byte(fmt.Sprint("entrant ", d.offers)), MailHash: holdfast.MailHash{1}}
+	known := filter(d.holdIDs, holdfast.HoldID.IsBallotEntry)
+	switch {
+	case often(t, "a change", 1, 8):
+		c.Entry = holdfast.HoldID{}
+		c.Person = nil
+	case len(known) > 0 && often(t, "an id that was used", 1, 16):
+		c.Entry = one(t, "id", known...)
+	}
+	return c
+}
+
+// ballotWish returns a wish for what one of the show's dates has, or now and then for something else.
+func (d *driver) ballotWish(t *dice, e *modelEvent) (w holdfast.BallotWish) {
+	dates := append(e.otherDates(), e)
+	if often(t, "a date of another show", 1, 20) {
+		dates = d.events
+	}
+	for _, i := range t.Perm(len(dates))[:below(t, "dates", len(dates)+1)] {
+		w.Dates = append(w.Dates, dates[i].id)
+	}
+	w.OrAnyDate = often(t, "any date", 1, 3)
+	date := one(t, "date", e, one(t, "date", dates...))
+	var sections, standing []string
+	for _, i := range t.Perm(len(date.spec.Sections)) {
+		section := &date.spec.Sections[i]
+		if date.spec.IsExtra(holdfast.SectionIndex(i)) && often(t, "no extra", 15, 16) {
+			continue
+		}
+		sections = append(sections, section.Name)
+		if section.General() || often(t, "seats as places", 1, 16) {
+			standing = append(standing, section.Name)
+		}
+	}
+	if len(standing) > 0 && often(t, "standing places", 1, 4) {
+		for _, name := range standing[:between(t, "kinds", 1, min(len(standing), 2))] {
+			w.Tickets = append(w.Tickets, holdfast.BallotTickets{Section: name, Count: between[uint8](t, "count", 1, 3)})
+		}
+		return w
+	}
+	w.Count = one[uint8](t, "count", 1, 2, 3, 3, 4, 4, 5, 8)
+	w.AllowSplit = often(t, "split", 1, 2)
+	w.Sections = sections[:min(len(sections), one(t, "sections", 0, 1, 1, 2))]
+	w.OrAnywhere = len(w.Sections) > 0 && often(t, "anywhere", 1, 3)
+	if len(date.spec.Tiers) > 0 && often(t, "up to a price", 1, 3) {
+		w.PriceMaxMinor = d.priceLimit(t, date)
+	}
+	if date.spec.Accessible.Allocation != holdfast.Public && often(t, "wheelchairs", 1, 3) || often(t, "none", 1, 50) {
+		w.Wheelchairs = min(w.Count, one[uint8](t, "wheelchairs", 1, 1, 2, 3))
+	}
+	return w
+}
+
+func (d *driver) leaveBallot(t *dice, h command.Header, _ *modelEvent) command.Command {
+	return &command.LeaveBallot{Header: h, Buyer: drawBuyer(t)}
+}
+
+func (d *driver) drawBallot(t *dice, h command.Header, e *modelEvent) command.Command {
+	c := &command.DrawBallot{Header: h, OrdersPerMinute: one[uint32](t, "orders a minute", 0, 1, 140, 60_000)}
+	var round uint64
+	if b := e.ballotIn(e.phase); b != nil {
+		round, _ = b.drawRound()
+	}
+	if often(t, "another round", 1, 8) {
+		round = one(t, "round", 0, round+1)
+	}
+	if round == 0 {
+		c.Secret = holdfast.QueueSecret{1, between[byte](t, "secret", 0, 200)}
+		return c
+	}
+	c.Beacon = beaconRound(round)
+	if often(t, "forged", 1, 8) {
+		c.Beacon.Signature[0]++
+	}
+	return c
+}
+
+// directedBallot reaches what random runs seldom do. The first date has left the ballot's phase while the second still waits for
+// the draw, and is postponed. An update must not remove its sealed places.
+func directedBallot(t *dice, reached reachedPairs) {
+	d := newDriver(t, fsm.Config{}, reached)
+	const ok = holdfast.OK
+	in := func(ms int64) eventspec.LocalTime { return eventspec.LocalTime{UnixMs: transcriptStart + ms} }
+	places := []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}
+	spec := drawFestival(t)
+	spec.HoldRules = eventspec.HoldRules{}
+	spec.Details.Show = "festival"
+	for i, lateMs := range []int64{3000, 9000} {
+		spec.Name = fmt.Sprint("festival-", i)
+		spec.Phases = []eventspec.Phase{{Name: "early", Opens: in(-1000)},
+			{Name: "ballot", Opens: in(1000), Ballot: eventspec.BallotRules{Closes: in(2000)}}, {Name: "late", Opens: in(lateMs)}}
+		d.expect(t, ok, holdfast.EventID(i+1), &command.PutEvent{Spec: spec})
+	}
+	held := d.expect(t, ok, 1, &command.Hold{Buyer: people[0], Selections: places})
+	t.wallMs = in(1500).UnixMs
+	for i, buyer := range people {
+		d.expect(t, ok, 1, &command.EnterBallot{Buyer: buyer, Wish: holdfast.BallotWish{Count: 4, OrAnyDate: true},
+			Entry: holdfast.NewBallotEntryID(1, time.UnixMilli(transcriptStart), [6]byte{byte(i)}), Person: []byte("address")})
+	}
+	t.wallMs = in(3500).UnixMs
+	d.expect(t, holdfast.HallSealed, 1, &command.Hold{Buyer: people[1], Selections: places})
+	d.expect(t, holdfast.HallSealed, 1, &command.Swap{Buyer: people[0], Hold: held, Selections: places})
+	d.expect(t, holdfast.BallotNotOpen, 1, &command.DrawBallot{Secret: holdfast.QueueSecret{1}})
+	later := func(at eventspec.LocalTime) eventspec.LocalTime {
+		return eventspec.LocalTime{UnixMs: at.UnixMs + dayMs}
+	}
+	d.expect(t, ok, 2, &command.PostponeEvent{Starts: later(spec.Details.Starts), Ends: later(spec.Details.Ends)})
+	smaller := d.events[1].spec.Clone()
+	smaller.Sections[0].Capacity--
+	d.expect(t, holdfast.EventConflict, 2, &command.PutEvent{ExpectedVersion: d.events[1].version, Spec: smaller})
+	d.restore(t)
+	d.expect(t, ok, 2, &command.DrawBallot{Secret: holdfast.QueueSecret{1}})
+	d.idle(t, 2)
+
+	// The ballot stays with its first date, in and out of memory.
+	for _, e := range d.events {
+		d.expect(t, ok, e.id, &command.CancelEvent{})
+	}
+	d.idle(t, 1)
+	for _, x := range d.model.allEffects() {
+		d.expect(t, ok, x.event.id, &command.AckEffect{Effect: x.id, Result: holdfast.EffectDone, Amount: x.event.money(0)})
+	}
+	d.expect(t, ok, 1, &command.OffloadEvent{})
+	d.restore(t)
+	d.expect(t, ok, 1, &command.ReloadEvent{Hash: d.model.cold[1].hash, Offset: uint32(len(d.model.cold[1].inState))})
+	d.restore(t)
+}
