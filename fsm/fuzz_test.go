@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/draw"
@@ -65,6 +66,20 @@ func FuzzApply(f *testing.F) {
 	queued.Name = "lined"
 	queued.Queue = eventspec.QueueRules{Enabled: true, CallMs: 200, IdleMs: 300, OfferMs: 200}
 	of := func(n byte) command.Header { return command.Header{ID: id(n), Event: 2} }
+	// Two dates share a ballot that is open in the first entry, and closes before the batch is applied for the second time.
+	withBallot := func(name string) eventspec.Spec {
+		s := spec
+		s.Name = name
+		s.Details.Show = "tour"
+		s.Phases = []eventspec.Phase{{Name: "ballot", Opens: eventspec.LocalTime{UnixMs: 1},
+			Ballot: eventspec.BallotRules{Closes: eventspec.LocalTime{UnixMs: 2}, PayWithinMs: 150}}}
+		return s
+	}
+	inBallot := func(n byte) command.Header { return command.Header{ID: id(n), Event: 4} }
+	entryID := func(n byte) holdfast.HoldID { return holdfast.NewBallotEntryID(4, time.Unix(1, 0), [6]byte{n}) }
+	enter := func(n byte, wish holdfast.BallotWish) *command.EnterBallot {
+		return &command.EnterBallot{Header: inBallot(n), Buyer: holdfast.BuyerID{n}, Wish: wish, Entry: entryID(n), Person: []byte{n}}
+	}
 	keyOf := func(name string) holdfast.QueueKey { return sha256.Sum256([]byte("key of " + name)) }
 	proof := func(n int) command.Proof {
 		return command.Proof{QueueNumber: holdfast.QueueNumber(n), Key: keyOf(fmt.Sprint(n)), Path: [][32]byte{}}
@@ -120,6 +135,10 @@ func FuzzApply(f *testing.F) {
 			&command.AckEffect{Header: through(6), Effect: 1, Result: holdfast.EffectRetry, Amount: holdfast.Money{Currency: "eur"}}, &command.RetryEffect{Header: through(7), Effect: 1},
 			&command.PutPerson{Header: through(8), Hold: holdfast.HoldID(id(1)), Ciphertext: []byte{1}}, &command.ErasePerson{Header: through(9), Hold: holdfast.HoldID(id(1))},
 			&command.SetRestoreEpoch{Header: through(10), RestoreEpoch: 1}},
+		{enter(1, holdfast.BallotWish{Count: 4, AllowSplit: true, PriceMaxMinor: 1000, Sections: []string{"stalls"}, OrAnywhere: true}),
+			enter(2, holdfast.BallotWish{Tickets: []holdfast.BallotTickets{{Section: "floor", Count: 3}}, Dates: []holdfast.EventID{5, 4}}),
+			enter(3, holdfast.BallotWish{Count: 7, OrAnyDate: true}), &command.LeaveBallot{Header: inBallot(4), Buyer: holdfast.BuyerID{141}},
+			&command.ErasePerson{Header: inBallot(5), Hold: entryID(2)}, &command.DrawBallot{Header: inBallot(6), Secret: holdfast.QueueSecret{1}}},
 	} {
 		var batch []byte
 		for _, c := range cmds {
@@ -167,15 +186,23 @@ func FuzzApply(f *testing.F) {
 		opening = command.Append(opening, &command.AdvanceQueue{Header: of(120), Count: 1})
 		opening = command.Append(opening, &command.PutEvent{Header: through(130), Spec: withCheckout})
 		opening = command.Append(opening, &command.SetSale{Header: through(131), State: holdfast.SaleOpen})
+		opening = command.Append(opening, &command.PutEvent{Header: inBallot(132), Spec: withBallot("first")})
+		opening = command.Append(opening, &command.PutEvent{Header: command.Header{ID: id(133), Event: 5}, Spec: withBallot("second")})
+		for n := range byte(4) {
+			opening = command.Append(opening, enter(140+n, holdfast.BallotWish{Count: 5}))
+		}
 		out := command.Output{WantResults: true}
-		m.Apply(1, command.FinishEntry(opening, 0, 0, 14), &out)
+		m.Apply(1, command.FinishEntry(opening, 0, 1, 20), &out)
 		m.Apply(2, command.FinishEntry(append(command.BeginEntry(nil), batch...), step, 1, count), &out)
 		if len(out.Ends) != count {
 			t.Fatalf("%d commands, %d results", count, len(out.Ends))
 		}
-		// Apply the same batch four more times while the clock advances, to cover retries and expiring holds.
-		for range 4 {
-			m.Apply(m.Index()+1, command.FinishEntry(append(command.BeginEntry(nil), batch...), step, 1, count), &out)
+		// Apply the same batch four more times while the clock advances, to cover retries and expiring holds. Each entry
+		// also asks for the draw, which succeeds once the ballot is sealed.
+		for n := range byte(4) {
+			again := command.Append(append(command.BeginEntry(nil), batch...),
+				&command.DrawBallot{Header: inBallot(150 + n), Secret: holdfast.QueueSecret{2}})
+			m.Apply(m.Index()+1, command.FinishEntry(again, step, 2, count+1), &out)
 			for _, v := range m.Check() {
 				t.Error(v)
 			}

@@ -40,6 +40,9 @@ func Of(kind command.Kind, seed uint64) command.Command {
 				SaleSeconds: 1, ProviderLimit: oneOf[uint32](random, 0, 25), Wishes: random.Uint32N(101),
 				LoseLeader: start.Plan.LoseLeader, Seed: start.Plan.Seed}
 		}
+		if entry, ok := c.(*command.EnterBallot); ok && len(entry.Person) > 0 { // a random id would not be that of an entry
+			entry.Entry = holdfast.NewBallotEntryID(entry.Event, time.Unix(7, 0), [6]byte{byte(random.Uint32())})
+		}
 		if !kind.CanHaveKey() && !kind.IsPreparatory() {
 			c.Head().IdempotencyKey = holdfast.IdempotencyKey{}
 		}
@@ -66,6 +69,9 @@ func fill(v reflect.Value, random *rand.Rand, empty float64) {
 		return
 	case *[]command.SeatSelection:
 		*p = selections(random)
+		return
+	case *holdfast.BallotWish:
+		*p = ballotWish(random)
 		return
 	case *holdfast.Currency:
 		*p = oneOf[holdfast.Currency](random, "eur", "jpy")
@@ -142,4 +148,28 @@ func selections(random *rand.Rand) []command.SeatSelection {
 			{Kind: command.SelectWish, Count: all[0].Count, Adjacent: random.IntN(2) == 0, Wish: wish}}
 	}
 	return all
+}
+
+// ballotWish returns a wish for seats or for standing places, which names nothing twice.
+func ballotWish(random *rand.Rand) holdfast.BallotWish {
+	w := holdfast.BallotWish{OrAnyDate: random.IntN(2) == 0}
+	for _, date := range random.Perm(9)[:random.IntN(holdfast.BallotDatesMax+1)] {
+		w.Dates = append(w.Dates, holdfast.EventID(1+date))
+	}
+	for i := range random.IntN(holdfast.WishSectionsMax) {
+		w.Sections = append(w.Sections, fmt.Sprint("section ", i))
+	}
+	if len(w.Sections) > 0 && random.IntN(3) == 0 {
+		for _, name := range w.Sections {
+			w.Tickets = append(w.Tickets, holdfast.BallotTickets{Section: name, Count: uint8(1 + random.IntN(4))})
+		}
+		w.Sections = nil
+		return w
+	}
+	w.Count = uint8(1 + random.IntN(holdfast.UnitsPerHoldMax))
+	w.Wheelchairs = uint8(random.IntN(2))
+	w.AllowSplit = random.IntN(2) == 0
+	w.PriceMaxMinor = int64(number(random) >> 1)
+	w.OrAnywhere = len(w.Sections) > 0 && random.IntN(2) == 0
+	return w
 }
