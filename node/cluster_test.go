@@ -203,21 +203,27 @@ func (c *cluster) header(shard holdfast.ShardID, event holdfast.EventID) command
 // event creates an event with numbered seats in rows of 100, waits until it exists on its shard, and opens its sale.
 func (c *cluster) event(name string, seats int, rules eventspec.HoldRules) (holdfast.EventID, holdfast.ShardID) {
 	c.t.Helper()
+	spec := hallOf(name, seats)
+	spec.HoldRules = rules
+	event, shard := c.create(spec)
+	c.expect(holdfast.OK, shard, &command.SetSale{Header: c.header(shard, event), State: holdfast.SaleOpen})
+	return event, shard
+}
+
+// hallOf describes an event with numbered seats in rows of 100.
+func hallOf(name string, seats int) eventspec.Spec {
 	spec := eventspec.Spec{
-		Name:      name,
-		Title:     name,
-		Currency:  "eur",
-		HoldRules: rules,
-		Tiers:     []eventspec.Tier{{Name: "all", PriceMinor: 5000}},
-		Sections:  []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0)}},
+		Name:     name,
+		Title:    name,
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "all", PriceMinor: 5000}},
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0)}},
 	}
 	for i := 0; i < seats; i += 100 {
 		spec.Sections[0].Rows = append(spec.Sections[0].Rows,
 			eventspec.Row{Label: fmt.Sprint(i / 100), First: 1, Seats: uint16(min(100, seats-i))})
 	}
-	event, shard := c.create(spec)
-	c.expect(holdfast.OK, shard, &command.SetSale{Header: c.header(shard, event), State: holdfast.SaleOpen})
-	return event, shard
+	return spec
 }
 
 // create creates an event and waits until it exists on its shard.
