@@ -53,6 +53,7 @@ var workloadWeights = []struct {
 	{"expiry", 10, 0.05},
 	{"direct-sale", 10, 0.3},
 	{"door", 15, 0.1},
+	{"ballot", 10, 0.03},
 }
 
 // Faults of frontends and of the payment provider. For these, Fault.Node is a host number on the simulated network.

@@ -112,11 +112,17 @@ func (s *script) send(want holdfast.Outcome, cmd command.Command) {
 }
 
 // submit is send without an expectation. The result is zero if the script has failed.
-func (s *script) submit(cmd command.Command) (result command.Result) {
+func (s *script) submit(cmd command.Command) command.Result {
+	return s.submitBatch([]command.Command{cmd})[0]
+}
+
+// submitBatch is submit for commands of one log entry.
+func (s *script) submitBatch(cmds []command.Command) []command.Result {
+	all := make([]command.Result, len(cmds))
 	maybeExecuted := false
-	s.step(command.KindOfCommand(cmd).String(), func(ctx context.Context) error {
+	s.step(command.KindOfCommand(cmds[0]).String(), func(ctx context.Context) error {
 		for {
-			results, err := conn.Of(s.Client).SubmitBatch(ctx, s.event, []command.Command{cmd}, nil)
+			results, err := conn.Of(s.Client).SubmitBatch(ctx, s.event, cmds, nil)
 			maybeExecuted = maybeExecuted || errors.Is(err, holdfast.Unknown)
 			switch {
 			case err != nil:
@@ -124,14 +130,16 @@ func (s *script) submit(cmd command.Command) (result command.Result) {
 			case retry.OutsideValidity(results[0].Outcome) && maybeExecuted:
 				return errOutcomeLost
 			case retry.OutsideValidity(results[0].Outcome):
-				cmd.Head().ID = holdfast.CommandID{}
+				cmds[0].Head().ID = holdfast.CommandID{} // all get new ids
 			default:
-				result = results[0].Result
+				for i := range all {
+					all[i] = results[i].Result
+				}
 				return nil
 			}
 		}
 	})
-	return result
+	return all
 }
 
 // expect compares a value that was read with the one that the script's commands must have produced.

@@ -48,7 +48,7 @@ type Job interface {
 func All() []Workload {
 	return []Workload{
 		seats, expiry, bestAvailable, generalAdmission, limits, swaps, organizer, watch, personalData, queueWorkload,
-		checkout, boxOffice, directSale, door, eventLife, pairs, wholeShards,
+		checkout, boxOffice, directSale, door, eventLife, pairs, ballots, wholeShards,
 	}
 }
 
@@ -80,6 +80,16 @@ func (e *Env) shouldStop() bool {
 		return true
 	default:
 		return e.now() >= e.Length
+	}
+}
+
+// rest sleeps for a time, or longer at a lower intensity. It returns early if the workload ends.
+func (e *Env) rest(length time.Duration) {
+	timer := time.NewTimer(min(time.Duration(float64(length)/max(e.Intensity, 0.01)), e.Length-e.now()))
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-e.Stop:
 	}
 }
 
@@ -244,13 +254,7 @@ func (c *eventLoad) Wait() { c.clients.Wait() }
 
 // pause sleeps for a random time. It returns early if the workload ends.
 func (lc *loadClient) pause(mean time.Duration) {
-	wait := min(time.Duration(lc.random.ExpFloat64()*float64(mean)/max(lc.Intensity, 0.01)), lc.Length-lc.now())
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-lc.Stop:
-	}
+	lc.rest(time.Duration(lc.random.ExpFloat64() * float64(mean)))
 }
 
 func (lc *loadClient) newBuyer() (id holdfast.BuyerID) {
