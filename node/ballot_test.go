@@ -38,16 +38,13 @@ func TestNewLeaderFinishesTheDraw(t *testing.T) {
 		}
 		c.expect(holdfast.OK, shard, &command.DrawBallot{Header: c.header(shard, event), Secret: holdfast.QueueSecret{1}})
 		old := c.awaitLeader(shard)
-		if b := c.ballot(old, shard, event); b.Winners == 0 {
-			t.Fatalf("the draw has not begun: %+v", b)
+		c.isolate(old)
+		time.Sleep(50 * time.Millisecond) // for the entries that are committed already
+		if b := c.ballot(old, shard, event); b.State != holdfast.BallotDrawing || b.Winners == 0 {
+			t.Fatalf("the leader is not in the middle of the draw: %+v", b)
 		}
 		c.Kill(old)
-		time.Sleep(50 * time.Millisecond) // for what the leader has sent last
-		for i, n := range c.Nodes {
-			if n != nil && c.ballot(i, shard, event).State == holdfast.BallotDecided {
-				t.Fatal("the draw was over before its leader died")
-			}
-		}
+		c.Network.HealAll()
 		decided := c.awaitBallot(shard, event, "the ballot is decided", func(b holdfast.Ballot) bool {
 			return b.State == holdfast.BallotDecided
 		})
