@@ -25,7 +25,7 @@ var ballots = Workload{
 	Name: "ballot",
 	Start: func(_ context.Context, e *Env) (Job, error) {
 		return startScripts(e, "ballot", 0, func(s *script) {
-			for n := 0; s.err == nil && (n == 0 || !s.shouldStop()); n++ {
+			for n := 0; s.err == nil && n < ballotsMax && (n == 0 || !s.shouldStop()); n++ {
 				(&ballotScript{script: s}).play(fmt.Sprint("ballot-", n))
 				s.rest(time.Second / 2)
 			}
@@ -36,6 +36,7 @@ var ballots = Workload{
 const (
 	// ballotEntrants is so large that the seal and the draw each take more than one log entry.
 	ballotEntrants = 12_000
+	ballotsMax     = 4 // of a round, however long it is
 	entryBatch     = 2000
 	ballotSeats    = 40 // of each date
 	ballotOpenFor  = 3 * time.Second
