@@ -89,7 +89,6 @@ func (m *Machine) continueBallots() {
 		m.continueOffers(b, ballotStepsMax)
 		m.mailLosers(b)
 	}
-	m.makeWaitlistOffers()
 }
 
 // closeBallot takes no more entries, and begins the record with the given dates.

@@ -224,6 +224,7 @@ func (m *Machine) Apply(index uint64, data []byte, out *command.Output) {
 	// Do a little background work, such as garbage collection, and tell watchers about changed queues.
 	m.continueOrderSweeps()
 	m.continueBallots()
+	m.makeWaitlistOffers()
 	m.sweepBuyers(entry.Count)
 	m.publishQueueChanges()
 	m.sweepPayments(entry.Count)

@@ -66,7 +66,6 @@ func (m *model) stepBallot() {
 		m.serveEntries(b)
 		m.tellLosers(b)
 	}
-	m.offerWaitlists()
 }
 
 func (m *model) seal(b *modelBallot) {

@@ -262,10 +262,7 @@ func directedBallot(t *dice, reached reachedPairs) {
 	}
 	held := d.expect(t, ok, 1, &command.Hold{Buyer: people[0], Selections: places})
 	t.wallMs = in(1500).UnixMs
-	for i, buyer := range people {
-		d.expect(t, ok, 1, &command.EnterBallot{Buyer: buyer, Wish: holdfast.BallotWish{Count: 4, OrAnyDate: true},
-			Entry: holdfast.NewBallotEntryID(1, time.UnixMilli(transcriptStart), [6]byte{byte(i)}), Person: []byte("address")})
-	}
+	d.enterEveryone(t, holdfast.BallotWish{Count: 4, OrAnyDate: true})
 	t.wallMs = in(3500).UnixMs
 	d.expect(t, holdfast.HallSealed, 1, &command.Hold{Buyer: people[1], Selections: places})
 	d.expect(t, holdfast.HallSealed, 1, &command.Swap{Buyer: people[0], Hold: held, Selections: places})
@@ -293,4 +290,55 @@ func directedBallot(t *dice, reached reachedPairs) {
 	d.restore(t)
 	d.expect(t, ok, 1, &command.ReloadEvent{Hash: d.model.cold[1].hash, Offset: uint32(len(d.model.cold[1].inState))})
 	d.restore(t)
+}
+
+// directedBallotMove cancels a festival after its ballot, and moves it to the other shard with its record and its mails.
+func directedBallotMove(t *dice, reached reachedPairs) {
+	d := newDriver(t, fsm.Config{}, reached)
+	const ok = holdfast.OK
+	in := func(ms int64) eventspec.LocalTime { return eventspec.LocalTime{UnixMs: transcriptStart + ms} }
+	spec := drawFestival(t)
+	spec.HoldRules = eventspec.HoldRules{}
+	spec.PaymentRules = eventspec.PaymentRules{}
+	spec.Queue.Enabled = true
+	spec.Phases = []eventspec.Phase{{Name: "ballot", Opens: in(-1000), Ballot: eventspec.BallotRules{Closes: in(1000)}},
+		{Name: "late", Opens: in(3000), WaitingRoom: true, JoinLeadMs: 1000}}
+	for tier := range spec.Tiers {
+		spec.Tiers[tier].PriceMinor = 0
+	}
+	d.expect(t, ok, 1, &command.PutEvent{Spec: spec})
+	e := d.events[0]
+	d.enterEveryone(t, holdfast.BallotWish{Count: 4})
+	t.wallMs = in(1500).UnixMs
+	d.idle(t, 1)
+	d.expect(t, ok, 1, &command.DrawBallot{Secret: holdfast.QueueSecret{1}, OrdersPerMinute: 2})
+	d.idle(t, 1)
+	won := d.model.holdsIn(e)[0].id
+	d.expect(t, ok, 1, &command.Sell{Hold: won, SaleKind: holdfast.SoldWithoutCharge, Amount: e.money(0)})
+	d.expect(t, ok, 1, &command.SetSale{State: holdfast.SalePaused})
+	d.expect(t, holdfast.EventNotMovable, 1, &command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: 4})
+
+	// The refund of a returned ticket, after the commands of the log entry, gives its days' places back.
+	t.wallMs = in(2500).UnixMs
+	d.expect(t, ok, 1, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
+	d.expect(t, ok, 1, &command.ReturnTicket{Order: won.Order(), Ticket: 1})
+	d.expect(t, ok, 1, &command.CancelEvent{Confirm: true})
+	d.idle(t, 1)
+
+	for steps := 0; e.shard == d.shards[0].model; steps++ {
+		must(t, "the move has ended", steps < 100, true)
+		d.continueMove(t, e)
+	}
+	d.restore(t)
+	for range 30 { // the record is checked only now and then
+		d.idle(t, 1)
+	}
+}
+
+// enterEveryone enters all people in the ballot of the first event.
+func (d *driver) enterEveryone(t *dice, wish holdfast.BallotWish) {
+	for i, buyer := range people {
+		d.expect(t, holdfast.OK, 1, &command.EnterBallot{Buyer: buyer, Wish: wish, Person: []byte("address"),
+			Entry: holdfast.NewBallotEntryID(1, time.UnixMilli(transcriptStart), [6]byte{byte(i)})})
+	}
 }

@@ -121,6 +121,7 @@ func (m *model) finishEntry() {
 		m.sweepOrders(e)
 	}
 	m.stepBallot()
+	m.offerWaitlists()
 	for _, e := range m.arrived {
 		m.deleteOldRecords(e)
 		e.announceQueue()

@@ -29,6 +29,7 @@ func TestMachineAgainstTheModel(t *testing.T) {
 	t.Run("directed show", func(t *testing.T) { directedShow(newDice(t, 0), reached) })
 	t.Run("directed handovers", func(t *testing.T) { directedHandovers(newDice(t, 0), reached) })
 	t.Run("directed ballot", func(t *testing.T) { directedBallot(newDice(t, 0), reached) })
+	t.Run("directed ballot move", func(t *testing.T) { directedBallotMove(newDice(t, 0), reached) })
 	t.Run("ballots", func(t *testing.T) { playBallots(t, reached) })
 	var seeds []int
 	for seed := range runs + 300 {
