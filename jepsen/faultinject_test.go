@@ -30,7 +30,7 @@ func TestEveryBugCanBePlanted(t *testing.T) {
 	}
 	for _, b := range bugs {
 		t.Run(b.name, func(t *testing.T) {
-			if !regexp.MustCompile(`^I([1-9]|1[0-8])$`).MatchString(b.invariant) {
+			if !regexp.MustCompile(`^I([1-9]|1[0-9])$`).MatchString(b.invariant) {
 				t.Errorf("there is no invariant %s", b.invariant)
 			}
 			for _, d := range b.detectors {

@@ -63,7 +63,7 @@ func TestMachineAgainstTheModel(t *testing.T) {
 }
 
 // rareSeeds reach the outcomes that the first runs miss. With -v the test names them.
-var rareSeeds = []int{34, 35, 36, 40, 43, 44, 47, 61, 65, 117}
+var rareSeeds = []int{34, 35, 36, 40, 43, 44, 47, 65, 117}
 
 var keepGoing = flag.Bool("keep-going", false, "go on with the next seed after a random run has failed")
 

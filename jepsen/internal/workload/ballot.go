@@ -130,7 +130,8 @@ func (b *ballotScript) enter() {
 			batch = append(batch, b.newEntry(first+entrant))
 		}
 		for i, result := range b.submitBatch(batch) {
-			if entry := batch[i].(*command.EnterBallot); b.isTaken(result) {
+			entry := batch[i].(*command.EnterBallot)
+			if b.isTaken(result) {
 				b.entries[entry.Wish.PriceMaxMinor] = entry
 			}
 		}
