@@ -72,7 +72,8 @@ func testLookingAhead(t *testing.T, head Header) {
 func TestEveryCommandWithAHoldOrAnOrderNamesIt(t *testing.T) {
 	for _, kind := range Kinds() {
 		c := kind.New()
-		if _, isNew := c.(*JoinWaitlist); isNew || kind.IsClaim() { // its hold does not exist yet
+		waitsForOffer := kind == KindFor[JoinWaitlist]() || kind == KindFor[EnterBallot]() // its hold does not exist yet
+		if waitsForOffer || kind.IsClaim() {
 			continue
 		}
 		var want holdfast.HoldID

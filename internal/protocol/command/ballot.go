@@ -46,12 +46,16 @@ func validateBallotWish(w *holdfast.BallotWish) error {
 		}
 		sections = append(sections, kind.Section)
 	}
-	isNoName := func(name string) bool { return name == "" || len(name) > holdfast.LabelBytesMax }
+	for _, name := range sections {
+		if err := validText("wish.sections", name, 1, holdfast.LabelBytesMax); err != nil {
+			return err
+		}
+	}
 	switch {
 	case len(w.Tickets) > 0 && (w.Count > 0 || w.AllowSplit || w.PriceMaxMinor != 0 || len(w.Sections) > 0):
 		return malformed("wish.tickets", "only dates can go with them")
-	case slices.ContainsFunc(sections, isNoName) || hasRepeats(sections):
-		return malformed("wish.sections", "a section has no name, or is named twice")
+	case hasRepeats(sections):
+		return malformed("wish.sections", "a section is named twice")
 	case w.OrAnywhere && len(w.Sections) == 0:
 		return malformed("wish.or_anywhere", "it goes only with sections")
 	case hasRepeats(w.Dates):
