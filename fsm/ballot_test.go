@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"strconv"
 	"strings"
 	"testing"
@@ -374,5 +375,25 @@ func BenchmarkBallotDraw(b *testing.B) {
 		m.drawBallot(&command.DrawBallot{Header: command.Header{Event: theEvent}, Secret: holdfast.QueueSecret{1}})
 		b.StartTimer()
 		b.ReportMetric(float64(finish(m)), "entries")
+	}
+}
+
+func TestDateDoesNotCallAnOffloadedBallotEmpty(t *testing.T) {
+	s := newBallotShard(t)
+	second := command.Header{Event: theEvent + 1}
+	spec := hall()
+	withBallot(&spec)
+	spec.Name = "hall-2"
+	spec.Details.Show = "hall"
+	s.must(holdfast.OK, &command.PutEvent{Header: second, Spec: spec})
+	s.must(holdfast.OK, enter(1, holdfast.BallotWish{Count: 1}))
+	s.seal()
+	s.finish(second.Event)
+	s.finish(theEvent)
+	s.pass(1_000_000, 0) // for the erasure
+	s.offload(theEvent)
+
+	if b, err := answerBallot(s.m, &query.Call{Event: second.Event}, query.BallotRequest{}); !errors.Is(err, holdfast.NotFound) {
+		t.Errorf("the other date shows %+v, %v", b, err)
 	}
 }

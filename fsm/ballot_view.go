@@ -26,9 +26,14 @@ func (s *state) keyOfPhase(e *event, name string) (eventspec.BallotKey, error) {
 }
 
 // ballotOrEmpty returns the ballot with a key in the event's show. If that has no entries, it returns one that stands for it.
-func (s *state) ballotOrEmpty(e *event, key eventspec.BallotKey) *ballot {
+// It fails if an offloaded date may store the ballot.
+func (s *state) ballotOrEmpty(e *event, key eventspec.BallotKey) (*ballot, error) {
 	if b := findBallot(s.ballotsOfShow(e), key); b != nil {
-		return b
+		return b, nil
+	}
+	if e.saleState == holdfast.SaleClosed && len(s.datesOf(e)) > 1+len(e.otherDates) {
+		return nil, &holdfast.Error{Kind: holdfast.NotFound,
+			Message: "the show is over: this date has only the ballot's record, and the date of the first entry has the rest"}
 	}
 	b := newBallot(e.id, key, 0)
 	switch {
@@ -40,7 +45,7 @@ func (s *state) ballotOrEmpty(e *event, key eventspec.BallotKey) *ballot {
 		b.state = holdfast.BallotUpcoming
 	}
 	b.ended = b.state >= holdfast.BallotDecided
-	return b
+	return b, nil
 }
 
 func (s *state) ballotView(e *event, b *ballot) holdfast.Ballot {
@@ -78,7 +83,9 @@ func answerBallotEntry(m *Machine, c *query.Call, q query.BallotEntryRequest) (s
 		if err != nil {
 			return status, err
 		}
-		b = m.state.ballotOrEmpty(e, key)
+		if b, err = m.state.ballotOrEmpty(e, key); err != nil {
+			return status, err
+		}
 		slot = b.entries.findBuyer(q.Buyer)
 	}
 	status.Ballot = m.state.ballotView(e, b)
@@ -189,7 +196,10 @@ func answerBallotDemand(sv *StateView, c *query.Call, q query.BallotRequest) (ho
 	if err != nil {
 		return holdfast.BallotDemand{}, err
 	}
-	b := s.ballotOrEmpty(e, key)
+	b, err := s.ballotOrEmpty(e, key)
+	if err != nil {
+		return holdfast.BallotDemand{}, err
+	}
 	dates := s.datesInBallot(e, &key)
 	if len(dates) == 0 {
 		dates = []*event{e} // a draft

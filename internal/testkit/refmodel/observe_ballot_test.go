@@ -48,7 +48,7 @@ func (m *model) learnDigests(t testing.TB, machine *fsm.Machine) {
 }
 
 func (d *driver) observeBallots(t *dice, m *fsm.Machine, stateView *fsm.StateView, e *modelEvent) {
-	// If the date that stores a ballot is offloaded, reads must wait for it.
+	// An offloaded date may store the ballot.
 	if len(d.model.coldDatesOf(e)) > 0 {
 		return
 	}
