@@ -37,6 +37,8 @@ type Phase struct {
 	WaitingRoom bool `yaml:"waiting_room,omitempty"`
 	// How long before the phase opens buyers can join its waiting room.
 	JoinBefore time.Duration `yaml:"join_before,omitempty" default:"JoinLeadMsDefault" example:"1h"`
+	// Makes the phase a ballot: visitors enter a wish, and a draw gives out the seats. It then has no waiting room.
+	Ballot *Ballot `yaml:"ballot,omitempty"`
 }
 
 // Audience says who may buy during a sale phase: "everyone", "codes" (holders of an access code), or a list of email
@@ -75,6 +77,7 @@ func (f *reader) readPhases(in []Phase) {
 		field := fmt.Sprintf("phases[%d]", i)
 		f.fileFields[field+".join"] = field + ".join_before"
 		f.readAudience(p.Audience, out, field+".audience")
+		out.Ballot = f.readBallot(p.Ballot, field+".ballot")
 		for _, name := range p.Allocations {
 			out.Allocations = append(out.Allocations, f.allocationNamed(name, field+".allocations"))
 		}
@@ -125,6 +128,7 @@ func formatPhases(out []Phase, s *eventspec.Spec) {
 	for i := range s.Phases {
 		p := &s.Phases[i]
 		file := &out[i]
+		file.Ballot = formatBallot(p)
 		if p.Audience == eventspec.ForCodes {
 			file.Audience = Audience{audienceCodes}
 		}

@@ -1,7 +1,10 @@
 package eventfile
 
 import (
+	"cmp"
 	"fmt"
+	"math"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -23,6 +26,43 @@ func checkDuration(text string) error {
 }
 
 func milliseconds(ms uint32) time.Duration { return time.Duration(ms) * time.Millisecond }
+
+// Period is a length of time that can have days of 24 hours, and can be zero: "2d", "1d12h", "5m" or "0".
+type Period string
+
+const dayMs = 24 * 60 * 60 * 1000
+
+var periodPattern = regexp.MustCompile(`^(?:([0-9]{1,4})d)?([0-9].*)?$`)
+
+// Milliseconds returns the period's length, or 0 if it is empty. One that is too long for the result gives its largest value.
+func (p Period) Milliseconds() (uint32, error) {
+	invalid := fmt.Errorf("%q is not a time like 2d, 12h or 5m", p)
+	parts := periodPattern.FindStringSubmatch(string(p))
+	if parts == nil {
+		return 0, invalid
+	}
+	days, _ := strconv.ParseInt(parts[1], 10, 64) // 0 without days
+	rest, err := time.ParseDuration(cmp.Or(parts[2], "0"))
+	if err != nil || rest%time.Millisecond != 0 {
+		return 0, invalid
+	}
+	return uint32(min(days*dayMs+rest.Milliseconds(), math.MaxUint32)), nil
+}
+
+// PeriodOf is the inverse of Period.Milliseconds.
+func PeriodOf(ms uint32) Period {
+	text := ""
+	for _, unit := range []struct {
+		name string
+		ms   uint32
+	}{{"d", dayMs}, {"h", 3_600_000}, {"m", 60_000}, {"s", 1000}, {"ms", 1}} {
+		if ms >= unit.ms {
+			text += fmt.Sprint(ms/unit.ms, unit.name)
+			ms %= unit.ms
+		}
+	}
+	return Period(cmp.Or(text, "0"))
+}
 
 // DurationOrNone is a time.Duration, or None.
 type DurationOrNone time.Duration

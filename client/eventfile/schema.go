@@ -32,6 +32,10 @@ var formats = map[string]func(text string) error{
 		_, err := Percent(text).bps()
 		return err
 	},
+	"period": func(text string) error {
+		_, err := Period(text).Milliseconds()
+		return err
+	},
 	"time": checkTime,
 }
 

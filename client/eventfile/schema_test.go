@@ -47,6 +47,9 @@ var valueSchemas = map[reflect.Type]string{
 	reflect.TypeFor[Audience]():       `{"type": ["string", "array"], "items": {"type": "string"}}`,
 	reflect.TypeFor[Rows]():           `{"type": ["array", "string"], "items": {"anyOf": [{"type": "string"}, {"$ref": "#/$defs/Row"}]}}`,
 	reflect.TypeFor[PretixFields]():   `{}`,
+	reflect.TypeFor[Period]():         `{"type": ["string", "number"], "format": "period"}`,
+	reflect.TypeFor[BallotBeacon](): `{"if": {"type": "object"}, "else": {"enum": ["quicknet", "none"]}, "then":
+		{"properties": {"network": {"enum": ["quicknet"]}}, "required": ["network"], "additionalProperties": false}}`,
 }
 
 func generateSchema(t *testing.T) *jsonschema.Schema {

@@ -428,8 +428,26 @@ func phases(t *rapid.T, s *eventspec.Spec) {
 				p.Allocations = append(p.Allocations, a)
 			}
 		}
+		if !p.WaitingRoom && s.Units() <= eventspec.BallotUnitsMax && rapid.Bool().Draw(t, "ballot") {
+			p.Ballot = ballotRules(t, p.Opens.UnixMs, end)
+		}
 		s.Phases = append(s.Phases, p)
 	}
+}
+
+// ballotRules generates a ballot that is drawn between two times, or the zero value if they are too close.
+func ballotRules(t *rapid.T, opensMs, endsMs int64) (b eventspec.BallotRules) {
+	if endsMs-opensMs < 2 {
+		return b
+	}
+	b.Closes.UnixMs = rapid.Int64Range(opensMs+1, endsMs-1).Draw(t, "ballot closes")
+	longest := min(endsMs-1-b.Closes.UnixMs, eventspec.BallotDrawDelayMsMax)
+	b.DrawDelayMs = rapid.Uint32Max(uint32(longest)).Draw(t, "draw after")
+	b.PayWithinMs = rapid.Uint32Max(eventspec.BallotPayWithinMsMax).Draw(t, "pay within")
+	if rapid.Bool().Draw(t, "ballot's beacon") {
+		b.Beacon = holdfast.Quicknet()
+	}
+	return b
 }
 
 func details(t *rapid.T) (d eventspec.Details) {
