@@ -3,6 +3,7 @@ package dashboard
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -76,6 +77,12 @@ func (e *editor) drawAllocations(req *request) (err error) {
 // milestone is a point of the sale's timeline, with what holds from then on. Class is wait, codes, open, gap or show.
 type milestone struct{ Class, When, Title, Note string }
 
+var audienceTexts = map[eventspec.Audience]string{
+	eventspec.ForEveryone:  "Everyone",
+	eventspec.ForCodes:     "With an access code",
+	eventspec.ForAddresses: "Invited addresses",
+}
+
 func timeline(spec *eventspec.Spec) (all []milestone) {
 	add := func(ms int64, class, title, note string) {
 		if ms != 0 {
@@ -89,13 +96,15 @@ func timeline(spec *eventspec.Spec) (all []milestone) {
 		if p.WaitingRoom {
 			add(p.BeginsMs(), "wait", "Waiting room", "")
 		}
-		switch p.Audience {
-		case eventspec.ForEveryone:
-			add(p.Opens.UnixMs, "open", p.Name, "Everyone")
-		case eventspec.ForCodes:
-			add(p.Opens.UnixMs, "codes", p.Name, "With an access code")
-		default:
-			add(p.Opens.UnixMs, "codes", p.Name, "Invited addresses")
+		class := "codes"
+		if p.Audience == eventspec.ForEveryone {
+			class = "open"
+		}
+		if p.IsBallot() {
+			add(p.Opens.UnixMs, "wait", p.Name, "Entries: "+strings.ToLower(audienceTexts[p.Audience]))
+			add(p.Ballot.Closes.UnixMs, class, "Entries close", "The draw, then winners pay")
+		} else {
+			add(p.Opens.UnixMs, class, p.Name, audienceTexts[p.Audience])
 		}
 		if i+1 == len(spec.Phases) || p.Closes.UnixMs < spec.Phases[i+1].BeginsMs() {
 			add(p.Closes.UnixMs, "gap", "Not on sale", "")

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
@@ -34,6 +35,7 @@ const (
 	price
 	percent
 	minutes // a time span; a plain number means minutes
+	hours   // an eventfile.Period; a plain number means hours
 	dateTime
 	tick
 	block  // a tick that says whether the file has a block, which may be empty
@@ -55,6 +57,7 @@ var controls = map[kind]string{
 	dateTime:   "datetime-local",
 	number:     "numeric",
 	minutes:    "numeric",
+	hours:      "numeric",
 	price:      "decimal",
 	percent:    "decimal",
 	tick:       "tick",
@@ -74,6 +77,7 @@ const (
 	// anyName is the stand-in for names that must differ within a list.
 	anyName    = "\x00"
 	pictureKey = "picture"
+	hourMs     = 3_600_000
 )
 
 // show returns the text of an input for a value of the event file, which may be nil.
@@ -100,6 +104,10 @@ func (k kind) show(value any, zone string) string {
 	case minutes:
 		if d, err := time.ParseDuration(s); err == nil && d%time.Minute == 0 {
 			return inMinutes(d.Milliseconds())
+		}
+	case hours:
+		if ms, err := eventfile.Period(s).Milliseconds(); err == nil && ms%hourMs == 0 {
+			return fmt.Sprint(ms / hourMs)
 		}
 	case dateTime:
 		if t, err := time.Parse(time.RFC3339, s); err == nil {
@@ -129,6 +137,8 @@ func (k kind) parse(s string) any {
 		return n
 	case k == minutes && err == nil:
 		return s + "m"
+	case k == hours && err == nil:
+		return s + "h"
 	case k == price, k == percent:
 		return Decimal(s)
 	case k == dateTime:

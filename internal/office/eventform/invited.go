@@ -28,6 +28,7 @@ func countInvited(_ *Form, phase object) string {
 
 func editPhases(f *Form, file object) {
 	dropUnusedQueue(f, file)
+	editBallots(f, file)
 	for i, phase := range file.list("phases") {
 		at := fmt.Sprintf("phases[%d]", i)
 		prefix := f.written[at] + "."

@@ -220,11 +220,11 @@ var Allocations = &Step{Path: "allocations", Title: "Allocations", finish: alloc
 		}},
 }}
 
-// Phases is the step for the phases of the sale and their waiting rooms.
-var Phases = &Step{Path: "phases", Title: "Sale", edit: editPhases, groups: []group{
+// Phases is the step for the phases of the sale, with their waiting rooms and ballots.
+var Phases = &Step{Path: "phases", Title: "Sale", prepare: hideDefaultBeacons, edit: editPhases, groups: []group{
 	{title: "Phases", list: "phases", add: "Add a phase", sortBy: "opens",
 		intro: "Who may buy, and when. Phases open and close by themselves. Without any, you open the sale by hand.",
-		fields: []field{
+		fields: append([]field{
 			{key: "name", label: "Name", example: "General sale", standIn: anyName},
 			{key: "opens", label: "Opens", kind: dateTime},
 			{key: "closes", label: "Closes", kind: dateTime, hint: "Empty: when the next phase begins."},
@@ -252,7 +252,7 @@ var Phases = &Step{Path: "phases", Title: "Sale", edit: editPhases, groups: []gr
 				hint: "None: the public seats.", shown: eventHas("allocations")},
 			{key: "waiting_room", label: "With a waiting room", kind: tick},
 			{key: "join_before", label: "It opens earlier by", kind: minutes, example: "30"},
-		}},
+		}, ballotFields...)},
 	{title: "Waiting room without phases", shown: hasOwnQueue, fields: []field{
 		{key: "queue.opens", label: "Buyers can join", kind: dateTime},
 		{key: "queue.draw", label: "The order is drawn", kind: dateTime},

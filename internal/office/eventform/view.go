@@ -95,6 +95,8 @@ func (f *Form) input(name string, x field) Input {
 		in.After = "%"
 	case minutes:
 		in.After = "min"
+	case hours:
+		in.After = "hours"
 	case address:
 		in.Before = "/e/"
 	}
