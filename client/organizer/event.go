@@ -71,6 +71,8 @@ type Phase struct {
 	ClosesAt *time.Time `json:"closes_at" jsonschema:"nullable"` // null if the phase is open-ended
 	Audience string     `json:"audience"`
 	Open     bool       `json:"open"`
+	// Missing unless the phase is a ballot.
+	Ballot *BallotRules `json:"ballot,omitempty"`
 }
 
 // Counts holds the number of seats in each state.

@@ -64,6 +64,7 @@ type Overview struct {
 	Sections   []Counts      `json:"sections"`       // in the order of the event file
 	Days       []DayPlaces   `json:"days,omitempty"` // if the event lists any
 	Queue      *QueueFigures `json:"queue,omitempty"`
+	Ballot     *Ballot       `json:"ballot,omitempty"` // the current, next or last one
 	Funnel     []Count       `json:"funnel"`           // how many people reached each step of the purchase
 	Reasons    []Count       `json:"drop_out_reasons"` // why people did not buy, most frequent reason first
 	Alerts     []Alert       `json:"alerts"`

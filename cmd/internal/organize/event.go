@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -49,7 +50,7 @@ func eventPublish(a *cli.App) *command {
 		for _, check := range checks.Checks {
 			if check.Problem != "" {
 				a.Progress("! %s: %s", check.Check, check.Problem)
-			} else if check.Check == organizer.TaxCheck && check.Advice != "" {
+			} else if check.Advice != "" && (check.Check == organizer.TaxCheck || check.Check == organizer.BallotCheck) {
 				a.Progress("! %s: %s", check.Check, check.Advice)
 			}
 		}
@@ -167,14 +168,17 @@ func drawPhases(w io.Writer, phases []organizer.Phase, zone string) {
 	console.Row(w, "PHASE", "OPENS", "CLOSES", "FOR", "")
 	for _, p := range phases {
 		closes := ""
-		open := ""
+		var notes []string
 		if p.ClosesAt != nil {
 			closes = local(*p.ClosesAt)
 		}
 		if p.Open {
-			open = "open"
+			notes = append(notes, "open")
 		}
-		console.Row(w, p.Name, local(p.OpensAt), closes, p.Audience, open)
+		if p.Ballot != nil {
+			notes = append(notes, "ballot with entries until "+local(p.Ballot.ClosesAt))
+		}
+		console.Row(w, p.Name, local(p.OpensAt), closes, p.Audience, strings.Join(notes, ", "))
 	}
 }
 

@@ -160,6 +160,9 @@ func drawOverview(w io.Writer, o organizer.Overview) {
 	for _, alert := range o.Alerts {
 		fmt.Fprintf(w, "! %s. %s %s\n", alert.Title, alert.Text, strings.Join(alert.Orders, " "))
 	}
+	if b := o.Ballot; b != nil {
+		fmt.Fprintf(w, "%s: ballot %s, %d entries, %d winners\n", b.Phase, b.State, b.Entries, b.Winners)
+	}
 	fmt.Fprintf(w, "%d of %d tickets sold, ", o.Total.NetSold(), o.Capacity())
 	if o.Total.Returned > 0 {
 		fmt.Fprintf(w, "%d returned and on sale again, ", o.Total.Returned)

@@ -3,6 +3,7 @@ package organize
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -194,5 +195,16 @@ func TestAMistakeOnTheCommandLineSendsNothing(t *testing.T) {
 		if _, requests, err := lend(t, "", line); err == nil || !strings.Contains(err.Error(), names) || len(requests) > 0 {
 			t.Errorf("%s: %v, after %d requests", line, err, len(requests))
 		}
+	}
+}
+
+func TestADownloadThatBreaksOffLeavesNoFile(t *testing.T) {
+	dir := t.TempDir()
+	err := saveFile(filepath.Join(dir, "record"), organizer.File{Write: func(w io.Writer) error {
+		_, _ = io.WriteString(w, "the first page")
+		return io.ErrUnexpectedEOF
+	}})
+	if left, _ := os.ReadDir(dir); !errors.Is(err, io.ErrUnexpectedEOF) || len(left) > 0 {
+		t.Errorf("%v, and the folder has %v", err, left)
 	}
 }

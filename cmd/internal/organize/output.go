@@ -63,34 +63,37 @@ func (c *command) printCheck(response any, ok bool, format string, args ...any) 
 
 // saveFile writes a download into a file that only its owner can read.
 func saveFile(path string, file organizer.File) error {
-	var content bytes.Buffer
-	if err := file.Write(&content); err != nil {
-		return err
-	}
-	return atomicfile.Write(path, 0o600, &content)
+	return readDownload(file, func(content io.Reader) error { return atomicfile.Write(path, 0o600, content) })
 }
 
-// eachLine calls each for every object of a download that has one JSON object a line.
-func eachLine[T any](file organizer.File, each func(T) error) error {
+// readDownload calls read with the content of a download as it arrives. If the download breaks off, so does the reader.
+func readDownload(file organizer.File, read func(io.Reader) error) error {
 	reader, writer := io.Pipe()
 	var writing sync.WaitGroup
 	writing.Go(func() { writer.CloseWithError(file.Write(writer)) })
 	defer writing.Wait()
 	defer reader.Close()
-	lines := json.NewDecoder(reader)
-	for {
-		var item T
-		err := lines.Decode(&item)
-		if err == io.EOF { // an error that only wraps it means that the download broke off
-			return nil
+	return read(reader)
+}
+
+// eachLine calls each for every object of a download that has one JSON object a line.
+func eachLine[T any](file organizer.File, each func(T) error) error {
+	return readDownload(file, func(content io.Reader) error {
+		lines := json.NewDecoder(content)
+		for {
+			var item T
+			err := lines.Decode(&item)
+			if err == io.EOF { // an error that only wraps it means that the download broke off
+				return nil
+			}
+			if err == nil {
+				err = each(item)
+			}
+			if err != nil {
+				return err
+			}
 		}
-		if err == nil {
-			err = each(item)
-		}
-		if err != nil {
-			return err
-		}
-	}
+	})
 }
 
 // An answer is a response as a console.Answer.

@@ -39,7 +39,7 @@ type Result struct {
 func Run(
 	ctx context.Context, c *client.Client, e *view.Event, endpoints []string, sender mail.Sender, now time.Time,
 ) []Result {
-	return []Result{
+	results := []Result{
 		{Check: "description", Problem: checkDescription(&e.Spec)},
 		checkPrices(e),
 		{Check: "payment account", Problem: errorText(Payable(&e.Spec, e.PaymentAccounts, true))},
@@ -54,6 +54,7 @@ func Run(
 		{Check: "wheelchair spaces", Advice: checkWheelchairSpaces(&e.Spec)},
 		{Check: "days", Advice: checkDays(&e.Spec)},
 	}
+	return append(results, checkBallots(&e.Spec, now)...)
 }
 
 // checkDays says what the doors do with an event of several days that lists none, and what an allocation cannot keep.
@@ -260,6 +261,9 @@ func checkEnd(s *eventspec.Spec, now time.Time) string {
 	for _, p := range s.Phases {
 		if s.IsOver(p.Opens.UnixMs) {
 			return fmt.Sprintf("the sale ends with the event at %s, before phase %q opens", end, p.Name)
+		}
+		if p.IsBallot() && s.IsOver(drawMs(&p)) {
+			return fmt.Sprintf("the sale ends with the event at %s, before the ballot of phase %q is drawn", end, p.Name)
 		}
 	}
 	return ""

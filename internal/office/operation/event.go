@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/office/report"
 )
 
 // This file builds the JSON forms of an event and of a plan to change it.
@@ -114,6 +115,9 @@ func phaseOutputs(spec *eventspec.Spec, now time.Time) []organizer.Phase {
 		}
 		if end := spec.PhaseEndMs(i); end != 0 {
 			out.ClosesAt = new(time.UnixMilli(end).UTC())
+		}
+		if p.IsBallot() {
+			out.Ballot = new(report.NewBallotRules(&p.Ballot))
 		}
 		phases = append(phases, out)
 	}

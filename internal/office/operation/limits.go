@@ -123,7 +123,7 @@ func (c *Call) returnTurn() {
 }
 
 // dearRows has the operations whose request is small, but whose work grows with the event: with its description for
-// budget.File, and with its orders, scans or codes for budget.Search. Others ask the budget when they know their input.
+// budget.File, and with its orders, entries, scans or codes for budget.Search. Others ask the budget when they know their input.
 // Pausing, closing and cancelling a sale are not here, because they must work in an emergency.
 var dearRows = map[*organizer.Row]budget.Kind{
 	organizer.ExportEvent.Row:   budget.File,
@@ -149,6 +149,7 @@ var dearRows = map[*organizer.Row]budget.Kind{
 	organizer.GetTakings.Row:          budget.Search,
 	organizer.GetDailySales.Row:       budget.Search,
 	organizer.GetDrawRecord.Row:       budget.Search,
+	organizer.GetBallotDemand.Row:     budget.Search,
 	organizer.ListScans.Row:           budget.Search,
 	organizer.ListCodes.Row:           budget.Search,
 	organizer.CountCodes.Row:          budget.Search,

@@ -56,6 +56,8 @@ type Config struct {
 	Payments    Payments
 	NoRateLimit bool           // lets staff make any number of calls; for package company, which plays a year in minutes
 	Budget      *budget.Budget // of the frontend; nil means no limits
+	// SendsNoMail is true on a frontend without a mail server. An operator's command line does not know.
+	SendsNoMail bool
 	// MailInvitation tells a person of an invitation. It returns why it could not, or "". It may be nil.
 	MailInvitation func(ctx context.Context, organization string, i organizer.Invitation) string
 }

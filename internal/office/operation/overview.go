@@ -14,15 +14,23 @@ import (
 // This file has the operations that follow a sale while it runs.
 
 func init() {
-	handle(organizer.GetOverview, func(c *Call, _ *organizer.EventRef) (organizer.Overview, error) {
-		slow := conn.MemberTimeout(conn.TimeoutDefault)
-		sales, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Sales, query.None{}, slow)
-		if err != nil {
-			return organizer.Overview{}, err
-		}
-		return *report.NewOverview(&sales), nil
-	})
+	handle(organizer.GetOverview, getOverview)
 	handle(organizer.ListSeatChanges, listSeatChanges)
+}
+
+func getOverview(c *Call, _ *organizer.EventRef) (organizer.Overview, error) {
+	slow := conn.MemberTimeout(conn.TimeoutDefault)
+	sales, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Sales, query.None{}, slow)
+	if err != nil {
+		return organizer.Overview{}, err
+	}
+	overview := report.NewOverview(&sales)
+	if !c.hasBallot() {
+		return *overview, nil
+	}
+	ballot, err := getBallot(c, &organizer.BallotRequest{})
+	report.AddBallot(overview, ballot)
+	return *overview, err
 }
 
 const (

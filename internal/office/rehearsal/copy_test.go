@@ -20,6 +20,9 @@ import (
 // One more copy has no waiting room, so that the test can buy without a queue token.
 func TestACopyIsHiddenSendsNoMailAndLeavesNothingBehind(t *testing.T) {
 	examples := map[string][]byte{"arena": eventexample.Arena, "festival": eventexample.Festival, "tour": eventexample.Tour}
+	examples["ballot"] = []byte(`{name: final, currency: eur, tiers: [{name: all, price: 9}],
+  sections: [{name: North, tier: all, rows: "A-C x 8"}],
+  phases: [{name: Fans, opens: "2020-01-01T10:00:00Z", ballot: {closes: "2091-01-01T10:00:00Z"}}]}`)
 	for name, example := range examples {
 		t.Run(name, func(t *testing.T) {
 			ctx := t.Context()

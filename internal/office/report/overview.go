@@ -19,7 +19,7 @@ func NewOverview(s *view.Sales) *organizer.Overview {
 		Title:    eventinfo.Title(&e.Spec),
 		Revision: e.Revision,
 		Index:    e.LogPosition.Index,
-		Status:   Status(e),
+		Status:   statusAt(e, s.AtMs),
 		Currency: e.Spec.Currency,
 		Orders:   e.Orders,
 		Free:     e.Total.Free,
@@ -41,13 +41,17 @@ func NewOverview(s *view.Sales) *organizer.Overview {
 
 // Status texts that the pages highlight.
 const (
-	OnSale  = "on sale"
-	Paused  = "paused"
-	SoldOut = "sold out"
+	OnSale   = "on sale"
+	InBallot = "ballot"
+	Paused   = "paused"
+	SoldOut  = "sold out"
 )
 
 // Status returns a short label for the state of an event's sale.
-func Status(e *view.Event) string {
+func Status(e *view.Event) string { return statusAt(e, time.Now().UnixMilli()) }
+
+func statusAt(e *view.Event, nowMs int64) string {
+	phase := e.Spec.PhaseAt(nowMs)
 	switch {
 	case e.Spec.Status == eventspec.StatusCancelled:
 		return "cancelled"
@@ -59,6 +63,8 @@ func Status(e *view.Event) string {
 		return Paused
 	case e.Total.Sold > 0 && e.Total.Free+e.Total.Held+e.Total.Paying == 0:
 		return SoldOut
+	case e.Sale == holdfast.SaleOpen && phase < len(e.Spec.Phases) && e.Spec.Phases[phase].IsBallot():
+		return InBallot
 	case e.Sale == holdfast.SaleOpen:
 		return OnSale
 	case e.Spec.Status == eventspec.StatusDraft:
