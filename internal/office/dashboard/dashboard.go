@@ -144,6 +144,7 @@ func (d *Dashboard) routes() []route {
 
 		{"GET /events/{event}", figureReaders, d.overviewPage},
 		{"GET /events/{event}/stream", figureReaders, d.overviewStream},
+		{"GET /events/{event}/ballot", organizer.GetBallotDemand.Roles, d.ballotPage},
 		{"GET /shared/{link}", nil, d.sharedPage},
 		{"GET /shared/{link}/stream", nil, d.sharedStream},
 
@@ -219,6 +220,7 @@ type tab struct {
 
 var tabs = []tab{
 	{"Overview", "", figureReaders},
+	{"Ballot", "/ballot", organizer.GetBallotDemand.Roles},
 	{"Sell", "/sell", seatManagers},
 	{"Edit", "/edit", owners},
 	{"Controls", "/controls", seatManagers},

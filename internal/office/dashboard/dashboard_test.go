@@ -30,6 +30,7 @@ const (
 var allowed = map[string]string{
 	"GET ":                     readFigures,
 	"GET /stream":              readFigures,
+	"GET /ballot":              readFigures,
 	"GET /controls":            "owner box-office",
 	"POST /block":              "owner box-office",
 	"POST /pause":              "owner",

@@ -45,6 +45,10 @@ func (d *Dashboard) figuresOf(req *request) (*figures, error) {
 	ctx := context.WithoutCancel(req.Context())
 	read, err := d.figures.Load(ctx, req.Event.ID, func() (figuresRead, time.Duration, error) {
 		s, err := pagedata.Sales.Call(ctx, req.caller(), req.eventRef())
+		var ballot organizer.Ballot
+		if err == nil && req.BallotPhases() != nil {
+			ballot, err = organizer.GetBallot.Call(ctx, req.caller(), organizer.BallotRequest{EventRef: req.eventRef()})
+		}
 		if err != nil && d.Explain(err).Status < http.StatusInternalServerError {
 			return figuresRead{}, 0, err // it concerns only this viewer
 		}
@@ -54,6 +58,9 @@ func (d *Dashboard) figuresOf(req *request) (*figures, error) {
 		}
 		var read figuresRead
 		err = req.draw(&s.Event.Spec, func() { read.figures = newFigures(&s) })
+		if err == nil && ballot.Phase != "" {
+			report.AddBallot(read.figures.Overview, ballot)
+		}
 		return read, keep, err
 	})
 	return read.figures, cmp.Or(err, read.err)
@@ -70,15 +77,16 @@ type overview struct {
 	*figures
 	Stream       string // URL of the stream of updates
 	OrdersPath   string // base of order links; empty if the viewer may not read orders
+	BallotPath   string // empty if the viewer has only a read-only link
 	Staff, Money bool   // whether to show alerts (Staff) and amounts of money (Money)
 }
 
 // overviewParts names the templates in overview.html that are updated live. The browser puts each update into the HTML
 // element whose id equals the template's name.
-var overviewParts = []string{"status", "alerts", "totals", "sales", "queue", "breakdowns", "hall", "funnel"}
+var overviewParts = []string{"status", "alerts", "ballot", "totals", "sales", "queue", "breakdowns", "hall", "funnel"}
 
 func (req *request) staffOverview() overview {
-	page := overview{Staff: true, Money: true}
+	page := overview{Staff: true, Money: true, BallotPath: req.Base() + "/ballot"}
 	if req.hasRole(orderReaders) {
 		page.OrdersPath = req.Base() + "/orders"
 	}

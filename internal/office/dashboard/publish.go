@@ -21,7 +21,7 @@ import (
 // checkSteps has the step that corrects the problem of a check.
 var checkSteps = map[string]*eventform.Step{"description": eventform.Details, "prices": eventform.Prices,
 	"payment account": eventform.Prices, "access codes": eventform.Codes, "times": eventform.Phases,
-	organizer.TaxCheck: eventform.Prices, "receipts": eventform.Prices}
+	organizer.TaxCheck: eventform.Prices, "receipts": eventform.Prices, organizer.BallotCheck: eventform.Phases}
 
 type check struct {
 	Check, Problem, Advice string
@@ -87,11 +87,15 @@ func (d *Dashboard) publish(req *request) error {
 		field, message := req.objection(err)
 		return req.redirect("/edit/publish", notice{Failed: true,
 			Text: "Not done. " + capitalize(strings.TrimPrefix(eventform.Label(field)+": "+message, ": ")) + "."})
+	case e.Sale == holdfast.SaleOpen.String() && slices.ContainsFunc(e.Phases, isOpenBallot):
+		return req.redirectWithSuccess("/edit/publish", "The event is published, and its ballot has begun.")
 	case e.Sale == holdfast.SaleOpen.String():
 		return req.redirectWithSuccess("/edit/publish", "The event is published and on sale.")
 	}
 	return req.redirectWithSuccess("/edit/publish", "The event is published. Its sale has not opened yet.")
 }
+
+func isOpenBallot(p organizer.Phase) bool { return p.Open && p.Ballot != nil }
 
 func (d *Dashboard) deleteDraft(req *request) error {
 	if err := req.loadDates(); err != nil {

@@ -142,7 +142,8 @@ func (req *request) Base() string { return Path + "/events/" + url.PathEscape(re
 // Tabs returns the event's dashboard pages that the signed-in user may open.
 func (req *request) Tabs() []tab {
 	return slices.DeleteFunc(slices.Clone(tabs), func(t tab) bool {
-		return !req.hasRole(t.roles) || t.Path == "/dates" && !req.IsShow()
+		return !req.hasRole(t.roles) || t.Path == "/dates" && !req.IsShow() ||
+			t.Path == "/ballot" && req.BallotPhases() == nil
 	})
 }
 
