@@ -140,6 +140,9 @@ func TestOrganizerGuides(t *testing.T) {
 	mustContain(t, r.run("holdfast order history hamlet "+code), "Payment received", "Entered", "Mail address changed",
 		"to Stalls, row B, seat 3", "Refund granted", "operator/")
 	r.follow("organizers/phases.md")
+	r.follow("organizers/ballots.md")
+	mustContain(t, r.run("holdfast ballot show final; holdfast ballot demand final; holdfast event show final"),
+		"Ballot: ballot upcoming, 0 entries", "3d", "North", "1040", "ballot with entries until Mon 2031-02-17 10:00")
 	r.follow("organizers/event-life.md")
 	mustContain(t, r.run("holdfast order list hamlet --state refunded"), order)
 }
