@@ -54,11 +54,15 @@ func drawDemand(w io.Writer, d organizer.BallotDemand) {
 		console.Row(w)
 		console.Row(w, by, "TICKETS FIRST", "TICKETS ACCEPTED", "FREE")
 		for _, row := range rows {
-			name := cmp.Or(row.Name, "any")
+			name := row.Name
 			if row.Price != nil {
 				name = console.Money(*row.Price)
 			}
-			console.Row(w, name, row.First.Tickets, row.Accepted.Tickets, row.Free)
+			free := ""
+			if name != "" {
+				free = fmt.Sprint(row.Free)
+			}
+			console.Row(w, cmp.Or(name, "any"), row.First.Tickets, row.Accepted.Tickets, free)
 		}
 	}
 	table("DATE", d.Dates)

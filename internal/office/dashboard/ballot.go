@@ -31,6 +31,7 @@ type ballotPage struct {
 // demandTable has the demand by date, by section or by price. Each row's Name is what the page shows.
 type demandTable struct {
 	By, First string // headings of the first two columns
+	Any       string // names the row without a name, which has no seats of its own
 	Rows      []organizer.DemandRow
 }
 
@@ -51,10 +52,7 @@ func (d *Dashboard) ballotPage(req *request) error {
 		starts[date.Event.Name] = eventinfo.When(&date.Event.Spec, locale.English)
 	}
 	for i, row := range demand.Dates {
-		demand.Dates[i].Name = cmp.Or(starts[row.Name], row.Name, "Any date")
-	}
-	for i, row := range demand.Sections {
-		demand.Sections[i].Name = cmp.Or(row.Name, "Any section")
+		demand.Dates[i].Name = cmp.Or(starts[row.Name], row.Name)
 	}
 	for i, row := range demand.Prices {
 		demand.Prices[i].Name = locale.English.Money(*row.Price)
@@ -65,8 +63,8 @@ func (d *Dashboard) ballotPage(req *request) error {
 		BallotDemand: demand,
 		SuggestsDate: isOpen && !isFestival && demand.Total.Tickets > demand.Free,
 		Tables: []demandTable{
-			{By: "Date", First: "First choice", Rows: demand.Dates},
-			{By: "Section", First: "First choice", Rows: demand.Sections},
+			{By: "Date", First: "First choice", Any: "Any date", Rows: demand.Dates},
+			{By: "Section", First: "First choice", Any: "Any section", Rows: demand.Sections},
 			{By: "Price", First: "Dearest accepted", Rows: demand.Prices},
 		},
 	})

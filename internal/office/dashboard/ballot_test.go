@@ -101,7 +101,7 @@ func TestABallotFromItsEntriesToItsResult(t *testing.T) {
 	s.enter(7, 4, holdfast.BallotWish{Count: 5, Sections: []string{"Stalls"}, OrAnyDate: true})
 	for _, date := range []string{gala, "/dashboard/events/encore"} {
 		p := owner.get(date+"/ballot").want(200, tooMany, date+`/edit/details">Add a date`, `"free">40<`,
-			"<td>Stalls<td>20<td>50<td>40", "<td>€25.00<td>50<td>50<td>40")
+			"<td>Stalls<td>20<td>50<td>40", "<td>Any section<td>30<td>30<td>\n", "<td>€25.00<td>50<td>50<td>40")
 		if got := p.find(`3 May 2091[^<]*((?:<td>\d+)+)`); got != "<td>30<td>50<td>20" {
 			t.Errorf("the demand for the second date is %s", got)
 		}
@@ -125,9 +125,6 @@ func TestABallotFromItsEntriesToItsResult(t *testing.T) {
 	if got := fmt.Sprintf("%x", sha256.Sum256([]byte(record.text))); got != digest {
 		t.Errorf("the page shows the digest %s, and the record has %s", digest, got)
 	}
-	const sealed = "The ballot is being drawn"
-	cashier.post(gala+"/sell", "do", "add", "count", "1", "offer", "Stalls").want(409, sealed, "try again after the result")
-	cashier.post(gala+"/block", "seats", "Stalls/A/1").want(200, sealed)
 
 	s.setTime(s.closes.Add(10*time.Minute + 10*time.Second))
 	s.must(conn.Of(s.client).Send(t.Context(), s.event, &command.DrawBallot{Secret: holdfast.QueueSecret{1}}))
@@ -138,6 +135,24 @@ func TestABallotFromItsEntriesToItsResult(t *testing.T) {
 	if awards < 4 {
 		t.Errorf("only %d entries have won", awards)
 	}
+}
+
+func TestStaffAreToldThatTheHallIsSealed(t *testing.T) {
+	t.Parallel()
+	s := newBallotSite(t, holdfast.Beacon{})
+	cashier := s.as(holdfast.RoleBoxOffice)
+	hold := cashier.post(gala+"/sell", "key", "1", "seat", "0").want(200).find(holdField)
+	order := cashier.post(gala+"/sell/complete", "hold", hold, "by", "cash", "total", "2500").want(200).
+		find(`(/orders/ord_\w+)/tickets.pdf`)
+	s.enter(1, 1, holdfast.BallotWish{Count: 2})
+	cashier.get(gala+"/ballot").want(200, `"free">39<`)
+
+	s.seal()
+	sealed := []string{"The ballot is being drawn", "try again after the result"}
+	cashier.post(gala+"/sell", "key", "2", "seat", "1").want(409, sealed...)
+	cashier.post(gala+"/sell", "key", "3", "do", "add", "count", "1", "offer", "Best seats").want(409, sealed...)
+	cashier.post(gala+"/block", "seats", "Stalls/A/2").want(200, sealed...)
+	cashier.post(gala+order+"/move", "ticket", "1", "seat", "5").want(200, sealed...)
 }
 
 func TestADrawThatWaitsIsShown(t *testing.T) {

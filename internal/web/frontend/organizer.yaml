@@ -181,6 +181,42 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/AuditList"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/ballot:
+    get:
+      operationId: getBallot
+      summary: "Show a ballot: its state, entries, digest and result"
+      description: "It reads the state of a ballot, which the dates of a show may share. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast ballot show."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: phase, in: query, required: false, description: "the name of the phase; by default the current, next or last ballot", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Ballot"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/ballot/demand:
+    get:
+      operationId: getBallotDemand
+      summary: "Compare the wishes of a ballot with the free seats, by date, section and price"
+      description: "It adds up the wishes of a ballot. The shard reads every entry for it, so do not poll it. Roles: owner, box-office, support, auditor, viewer. Command: holdfast ballot demand."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: phase, in: query, required: false, description: "the name of the phase; by default the current, next or last ballot", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/BallotDemand"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/ballot/record:
+    get:
+      operationId: getBallotRecord
+      summary: "Download the public record of a ballot"
+      description: "It downloads the public record of a ballot as JSON Lines. It is not found before the ballot is sealed. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast ballot record."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: phase, in: query, required: false, description: "the name of the phase; by default the current, next or last ballot", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/block:
     post:
       operationId: blockSeats
@@ -1625,6 +1661,54 @@ components:
       type: object
       required: [kept_minor, pending_minor, by_hand_minor, outside_minor, capturing_minor, overdrawn_minor, provider_minor]
       description: Balance explains the difference between an event's revenue and the money at the payment provider, before the provider's own fees.
+    Ballot:
+      properties:
+        phase: {type: string}
+        state: {type: string, description: 'upcoming, open, closed, sealed, drawing, decided or abandoned'}
+        ended: {type: boolean, description: no entry can get seats any more}
+        summary: {type: string, description: 'the state and what comes next, for people'}
+        problem: {type: string, description: 'Why the draw does not take place, and what to do about it. It is missing while all is well.'}
+        dates: {items: {type: string}, type: array, description: the ids of the published dates that take part}
+        opens_at: {type: string, format: date-time}
+        rules: {$ref: '#/components/schemas/BallotRules'}
+        entries: {type: integer}
+        digest: {type: string, description: 'the SHA-256 of the sealed record, in hex'}
+        draw_at: {type: string, format: date-time, description: when the draw becomes possible}
+        round: {type: integer, description: of the beacon}
+        drawn_at: {type: string, format: date-time}
+        decided_at: {type: string, format: date-time}
+        winners: {type: integer, description: entries that got seats in the draw}
+        seats: {type: integer, description: their tickets}
+        offers: {type: integer, description: 'entries that were offered seats so far, the winners included'}
+        waiting: {type: integer, description: entries that may still get an offer}
+      additionalProperties: false
+      type: object
+      required: [phase, state, ended, summary, dates, opens_at, rules, entries, winners, seats, offers, waiting]
+      description: Ballot is the state of a ballot.
+    BallotDemand:
+      properties:
+        ballot: {$ref: '#/components/schemas/Ballot'}
+        total: {$ref: '#/components/schemas/Demand'}
+        free: {type: integer, description: 'seats of the ballot that are free now, on all dates'}
+        wheelchairs: {type: integer, description: spaces that are wished for}
+        free_wheelchairs: {type: integer}
+        dates: {items: {$ref: '#/components/schemas/DemandRow'}, type: array}
+        sections: {items: {$ref: '#/components/schemas/DemandRow'}, type: array}
+        prices: {items: {$ref: '#/components/schemas/DemandRow'}, type: array, description: from the lowest}
+      additionalProperties: false
+      type: object
+      required: [ballot, total, free, wheelchairs, free_wheelchairs, dates, sections, prices]
+      description: BallotDemand compares the wishes of a ballot with its seats.
+    BallotRules:
+      properties:
+        closes_at: {type: string, format: date-time, description: the end of the time to enter}
+        draw_after_ms: {type: integer, description: the least time between the seal and the draw}
+        beacon: {type: string, description: 'quicknet, chain or none'}
+        pay_within_ms: {type: integer, description: from a winner's mail on}
+      additionalProperties: false
+      type: object
+      required: [closes_at, draw_after_ms, beacon, pay_within_ms]
+      description: BallotRules are the settings of a phase that is a ballot.
     Billing:
       properties:
         name: {type: string, description: of a company or a person}
@@ -1967,6 +2051,25 @@ components:
       type: object
       required: [items]
       description: DeliveryList has at most 200 deliveries, the one that was tried last first.
+    Demand:
+      properties:
+        entries: {type: integer}
+        tickets: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [entries, tickets]
+      description: Demand counts entries, and the tickets that they are for.
+    DemandRow:
+      properties:
+        name: {type: string, description: 'missing for a price, and for the entries that name no date or section'}
+        price: {$ref: '#/components/schemas/Money', description: with fees and tax}
+        first: {$ref: '#/components/schemas/Demand', description: 'The entries that name it first. For a price, those for which it is the dearest that they accept.'}
+        accepted: {$ref: '#/components/schemas/Demand', description: the entries that would take it}
+        free: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [first, accepted, free]
+      description: DemandRow is the demand for one date, section or price.
     Difference:
       properties:
         field: {type: string, description: 'path in the event file, such as tiers[Stalls].price'}
@@ -2673,6 +2776,7 @@ components:
         breakdowns: {items: {$ref: '#/components/schemas/Breakdown'}, type: array}
         sections: {items: {$ref: '#/components/schemas/Counts'}, type: array, description: in the order of the event file}
         queue: {$ref: '#/components/schemas/QueueFigures'}
+        ballot: {$ref: '#/components/schemas/Ballot', description: 'the current, next or last one'}
         funnel: {items: {$ref: '#/components/schemas/Count'}, type: array, description: how many people reached each step of the purchase}
         drop_out_reasons: {items: {$ref: '#/components/schemas/Count'}, type: array, description: 'why people did not buy, most frequent reason first'}
         alerts: {items: {$ref: '#/components/schemas/Alert'}, type: array}
@@ -2740,6 +2844,7 @@ components:
         closes_at: {oneOf: [{type: string, format: date-time, description: null if the phase is open-ended}, {type: "null"}]}
         audience: {type: string}
         open: {type: boolean}
+        ballot: {$ref: '#/components/schemas/BallotRules', description: Missing unless the phase is a ballot.}
       additionalProperties: false
       type: object
       required: [name, opens_at, closes_at, audience, open]
