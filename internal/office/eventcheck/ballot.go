@@ -44,7 +44,7 @@ func drawMs(p *eventspec.Phase) int64 { return p.Ballot.Closes.UnixMs + int64(p.
 
 // BallotWithoutMail is the result for an event with a ballot, on a site that is known to send no mail.
 var BallotWithoutMail = Result{
-	Check: organizer.BallotCheck,
+	Check: "mail to entrants",
 	Advice: "this site sends no mail, so entrants cannot confirm an address and winners are not told: " +
 		"ask the operator to set up a mail server",
 }
