@@ -19,8 +19,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/prometheus/procfs"
-
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -293,15 +291,12 @@ func (s *worstSite) ownerRequests(ctx context.Context, halls []*slowHall) (all [
 
 // watchMemory samples the resident memory of the frontend that gets the requests. stop returns the peak in MB.
 func (s *worstSite) watchMemory() (stop func() float64) {
-	var peak int
+	var peak int64
 	var sampling sync.WaitGroup
 	done := make(chan struct{})
 	sampling.Go(func() {
-		frontend, err := procfs.NewProc(s.shop.Frontends[0].PID())
-		for err == nil {
-			var stat procfs.ProcStat
-			stat, err = frontend.Stat()
-			peak = max(peak, stat.ResidentMemory())
+		for {
+			peak = max(peak, s.shop.Frontends[0].ResidentBytes())
 			select {
 			case <-done:
 				return

@@ -147,7 +147,7 @@ func (s *yearSite) sellForFeed(ctx context.Context) error {
 		return err
 	}
 	s.awaitRest(ctx)
-	s.mailsDue = s.mail.received.Load()
+	s.mailsDue = s.mail.Received.Load()
 	return nil
 }
 

@@ -5,17 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/emersion/go-smtp"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -41,7 +36,7 @@ type yearSite struct {
 	dir     string
 	cluster *localcluster.Cluster
 	shop    *localcluster.Shop
-	mail    mailServer
+	mail    localcluster.MailServer
 	keys    []*organizer.Client // of owners of company.Theatre
 	nextKey atomic.Int64
 
@@ -67,7 +62,7 @@ func (s *yearSite) openCompany(ctx context.Context, size company.Size) (err erro
 	s.regulars = s.company.Regulars
 	s.quietMonth = s.company.QuietMonth
 	mailConfig := filepath.Join(s.dir, "mail.yaml")
-	if err := s.mail.start(mailConfig); err != nil {
+	if err := s.mail.Start(mailConfig); err != nil {
 		return err
 	}
 	return s.openShop(ctx, "--mail-config", mailConfig)
@@ -153,9 +148,9 @@ func (s *yearSite) await(ctx context.Context, url string) error {
 func (s *yearSite) awaitMails(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, yearPatience)
 	defer cancel()
-	for s.mail.received.Load() < s.mailsDue {
+	for s.mail.Received.Load() < s.mailsDue {
 		if !timing.Sleep(ctx, time.Millisecond) {
-			return fmt.Errorf("%d of %d mails have arrived: %w", s.mail.received.Load(), s.mailsDue, ctx.Err())
+			return fmt.Errorf("%d of %d mails have arrived: %w", s.mail.Received.Load(), s.mailsDue, ctx.Err())
 		}
 	}
 	return nil
@@ -169,47 +164,6 @@ func (s *yearSite) close() error {
 	if s.shop != nil {
 		errs = append(errs, s.shop.Close())
 	}
-	s.mail.close()
+	s.mail.Close()
 	return errors.Join(append(errs, os.RemoveAll(s.dir))...)
-}
-
-// mailServer counts the mails that it gets on loopback, and drops them. It is the smtp.Session of all connections.
-type mailServer struct {
-	listener net.Listener
-	server   *smtp.Server
-	serving  sync.WaitGroup
-	received atomic.Int64
-}
-
-// start starts the server, and writes a file for --mail-config.
-func (m *mailServer) start(configFile string) (err error) {
-	if m.listener, err = net.Listen("tcp", "127.0.0.1:0"); err != nil {
-		return err
-	}
-	m.server = smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) { return m, nil }))
-	m.serving.Go(func() { _ = m.server.Serve(m.listener) }) // if it fails, mails do not arrive
-	port := m.listener.Addr().(*net.TCPAddr).Port
-	return os.WriteFile(configFile,
-		fmt.Appendf(nil, "{host: 127.0.0.1, port: %d, tls: none, from: tickets@example.org}\n", port), 0o600)
-}
-
-func (m *mailServer) close() {
-	if m.server != nil {
-		_ = m.server.Close()
-		_ = m.listener.Close() // Serve may not have begun
-		m.serving.Wait()
-	}
-}
-
-func (m *mailServer) Mail(string, *smtp.MailOptions) error { return nil }
-func (m *mailServer) Rcpt(string, *smtp.RcptOptions) error { return nil }
-func (m *mailServer) Reset()                               {}
-func (m *mailServer) Logout() error                        { return nil }
-
-func (m *mailServer) Data(text io.Reader) error {
-	_, err := io.Copy(io.Discard, text)
-	if err == nil {
-		m.received.Add(1)
-	}
-	return err
 }

@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
-	"strconv"
 	"sync"
 	"time"
 
@@ -65,27 +63,15 @@ type memory struct {
 	state     int64 // size of the shard's snapshot
 }
 
-var heapBytes = regexp.MustCompile(`# HeapAlloc = (\d+)`)
-
 // readMemory measures the frontends' heaps and the size of the shard's state. It first closes idle connections, so that
 // their buffers are not counted as memory used by waiting visitors.
 func (d *demonstration) readMemory(ctx context.Context) (m memory, err error) {
 	d.crowd.Disconnect()
 	for _, f := range d.shop.Frontends {
-		var text []byte
-		// Each request forces a GC. Repeat it, because pooled connection buffers take more than one GC cycle to be
-		// freed.
-		for range 3 {
-			text, err = localcluster.Download(ctx, "http://"+f.AdminAddress+"/debug/pprof/heap?gc=1&debug=1")
-			if err != nil {
-				return m, err
-			}
+		size, err := f.LiveHeap(ctx)
+		if err != nil {
+			return m, err
 		}
-		found := heapBytes.FindSubmatch(text)
-		if found == nil {
-			return m, fmt.Errorf("the heap profile of %s has no HeapAlloc", f.Name)
-		}
-		size, _ := strconv.ParseInt(string(found[1]), 10, 64)
 		m.frontends += size
 	}
 	if d.company != nil { // to rebuild its year from the archive takes as long as to play half of it
