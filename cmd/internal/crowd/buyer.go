@@ -62,6 +62,7 @@ type buyer struct {
 	plannedClick time.Time
 	date         string      // the date of a tour that the buyer has chosen
 	answer       *wishAnswer // set once a buyer with a wish has had their turn
+	determined   bool        // finishes every payment that they begin
 	sent         int64       // requests since the last read of the queue's document, whoever answered them
 }
 

@@ -1,6 +1,6 @@
 // Package crowd simulates the buyers in a ticket sale, for "holdfast rehearse", "holdfast demo" and "holdfast bench
 // minute". The buyers send the same requests as browsers, wait in the queue, compete for good seats, and pay at the payment
-// sandbox. Start with Crowd.Play.
+// sandbox. Start with Crowd.Play, or for a ballot with Entrants.
 //
 // The load is open-loop: buyers arrive on schedule even if the frontends are slow, and latency is measured from the
 // time at which a request was due. A buyer who waits in the queue has no goroutine between polls, and takes about 100
@@ -164,10 +164,15 @@ func (crowd *Crowd) arrive(ctx context.Context, buyers int, window time.Duration
 
 // Probe calls request about ten times a second until ctx ends, and returns the latencies of the successful calls. Each
 // latency is measured from the time at which the call was scheduled.
-func Probe(ctx context.Context, request func() error) (l Latencies) {
+func Probe(ctx context.Context, request func() error) Latencies {
+	return ProbeEvery(ctx, func() time.Duration { return rand.N(200 * time.Millisecond) }, request)
+}
+
+// ProbeEvery is like Probe, with the times between the calls that interval returns.
+func ProbeEvery(ctx context.Context, interval func() time.Duration, request func() error) (l Latencies) {
 	var mu sync.Mutex
 	var calls sync.WaitGroup
-	for due := time.Now(); timing.Sleep(ctx, time.Until(due)); due = due.Add(rand.N(200 * time.Millisecond)) {
+	for due := time.Now(); timing.Sleep(ctx, time.Until(due)); due = due.Add(interval()) {
 		calls.Go(func() {
 			if request() == nil {
 				mu.Lock()

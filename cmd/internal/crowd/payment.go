@@ -40,7 +40,7 @@ func (b *buyer) pay(ctx context.Context, hold buyerHold) outcome {
 		return b.recordSale(hold, c, c.Order)
 	}
 	hold.earliestExpiry = sent.Add(time.Duration(c.RemainingMs) * time.Millisecond)
-	if b.chance(b.cfg.AbandonPercent) {
+	if !b.determined && b.chance(b.cfg.AbandonPercent) {
 		return abandonedPayment
 	}
 	for _, card := range b.cards() {
@@ -68,7 +68,7 @@ func (b *buyer) pay(ctx context.Context, hold buyerHold) outcome {
 func (b *buyer) answerBankChallenge(ctx context.Context, c visitor.Checkout) (gone bool) {
 	timing.Sleep(ctx, b.between(b.cfg.PayMin, b.cfg.PayMax))
 	answer := "yes"
-	gone = b.chance(refuseShare)
+	gone = !b.determined && b.chance(refuseShare)
 	if gone {
 		answer = "no"
 	}

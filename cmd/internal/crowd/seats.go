@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"math/rand/v2"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -20,11 +21,11 @@ func (b *buyer) findSeats(ctx context.Context) (buyerHold, outcome) {
 	if b.answer != nil {
 		return b.takeChoice(ctx, b.answer.err)
 	}
-	count := b.ticketCount()
+	count := ticketCount(b.rng)
 	return b.searchSeats(ctx, count, []visitor.SeatSelection{b.firstChoice(count)})
 }
 
-func (b *buyer) ticketCount() int { return []int{1, 2, 2, 2, 2, 3, 4, 4}[b.rng.IntN(8)] }
+func ticketCount(rng *rand.Rand) int { return []int{1, 2, 2, 2, 2, 3, 4, 4}[rng.IntN(8)] }
 
 // searchSeats is findSeats with the selections to try first.
 func (b *buyer) searchSeats(ctx context.Context, count int, selections []visitor.SeatSelection) (buyerHold, outcome) {

@@ -21,7 +21,7 @@ func (b *buyer) wishes() bool {
 // the first are gone, the buyer accepts other sections. The price of the preferred tier is a limit, though.
 func (b *buyer) wish() *visitor.Wish {
 	event := &b.event
-	count := b.ticketCount()
+	count := ticketCount(b.rng)
 	w := &visitor.Wish{Count: count, OrAnywhere: true}
 	if dates := b.preferredDates(); len(dates) > 0 {
 		w.Dates = dates[:2]
@@ -77,5 +77,5 @@ func (b *buyer) takeChoice(ctx context.Context, err error) (hold buyerHold, _ ou
 		_ = b.open(ctx, "/seats") // the page with the next choices
 		b.think(ctx)
 	}
-	return b.searchSeats(ctx, b.ticketCount(), nil)
+	return b.searchSeats(ctx, ticketCount(b.rng), nil)
 }

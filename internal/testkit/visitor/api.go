@@ -156,6 +156,12 @@ func (v *Visitor) Hold(ctx context.Context, key string, w SeatSelection) (Hold, 
 	return h, v.call(ctx, http.MethodPost, v.eventPath("/holds"), key, w, &h)
 }
 
+// GetHold reads a hold of the visitor.
+func (v *Visitor) GetHold(ctx context.Context, id string) (Hold, error) {
+	var h Hold
+	return h, v.call(ctx, http.MethodGet, "/api/v1/holds/"+url.PathEscape(id), "", nil, &h)
+}
+
 // SetPriceType chooses a price type, such as "child", for one seat of a hold.
 func (v *Visitor) SetPriceType(ctx context.Context, key, id string, seat uint32, priceType string) (Hold, error) {
 	var h Hold

@@ -37,7 +37,15 @@ func NumberedAddress(n int) string {
 
 // NumberedBuyer returns the contact details of buyer number n.
 func NumberedBuyer(n int) Buyer {
-	return Buyer{Mail: fmt.Sprintf("buyer-%d@example.org", n), Name: fmt.Sprintf("Buyer %d", n)}
+	return Buyer{Mail: fmt.Sprintf(numberedMail, n), Name: fmt.Sprintf("Buyer %d", n)}
+}
+
+const numberedMail = "buyer-%d@example.org"
+
+// BuyerNumber returns the n for which NumberedBuyer has a mail address. ok is false if there is none.
+func BuyerNumber(address string) (n int, ok bool) {
+	_, err := fmt.Sscanf(address, numberedMail, &n)
+	return n, err == nil && n >= 0 && NumberedBuyer(n).Mail == address
 }
 
 // Step is one step of a purchase.
