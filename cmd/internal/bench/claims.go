@@ -7,6 +7,8 @@
 // "bench checkout" (checkout.go) measures whole orders over HTTP. Its ceiling is a shop that stores nothing
 // (bareshop.go).
 //
+// "bench ballot" (ballot.go) measures how long a draw takes, and what its entries cost.
+//
 // "bench year" (year.go) measures what the same answers cost at companies of different sizes.
 //
 // BenchmarkSnapshots, for developers, measures how snapshots delay holds, and how long restarts take.
@@ -44,9 +46,11 @@ import (
 func Command(out *console.Console) *cobra.Command {
 	c := &cobra.Command{Use: "bench", Short: "Measure the performance of this machine"}
 	c.AddCommand(claimsCommand(out), checkoutCommand(out), doorCommand(out), demo.MinuteCommand(out),
-		yearCommand(out), worstCommand(out), plainRaftMemberCommand())
+		ballotCommand(out), yearCommand(out), worstCommand(out), plainRaftMemberCommand())
 	return c
 }
+
+const dataDirUsage = "folder for the nodes' data, for example on another disk; a temporary folder in it is deleted at the end"
 
 type claimsFlags struct {
 	nodes         int
@@ -96,8 +100,7 @@ that is the ceiling.`,
 	c.Flags().BoolVar(&f.monitored, "monitored", false,
 		"follow each event's change feed, and have the nodes export traces of 1 % of the calls")
 	c.Flags().BoolVar(&f.noPlainRaft, "no-ceiling", false, "do not measure plain Raft")
-	c.Flags().StringVar(&f.dir, "data-dir", "",
-		"folder for the nodes' data, for example on another disk; a temporary folder in it is deleted at the end")
+	c.Flags().StringVar(&f.dir, "data-dir", "", dataDirUsage)
 	return c
 }
 
