@@ -18,8 +18,8 @@ import (
 )
 
 // This file implements "bench worst": it looks for the dearest things that one party can ask for, and measures what they do
-// to another. worsthalls.go builds the halls, worstcommands.go and worstchanges.go try commands, and worstrequests.go
-// tries requests.
+// to another. worsthalls.go builds the halls, worstcommands.go, worstchanges.go and worstballot.go try commands, and
+// worstrequests.go tries requests.
 
 type worstFlags struct {
 	senders            int
@@ -165,12 +165,13 @@ func benchWorst(ctx context.Context, out *console.Console, f worstFlags) error {
 	halls := slowHalls()
 	for _, h := range halls {
 		out.Progress("commands in the hall %s", h.spec.Name)
-		if err := cmp.Or(ctx.Err(), search.tryHall(h)); err != nil {
+		if err := cmp.Or(ctx.Err(), search.tryHall(h), search.tryBallot(h, worstBallotEntries)); err != nil {
 			return err
 		}
 	}
-	out.Progress("commands in the largest hall, and in a full shard")
-	err := cmp.Or(search.tryLargeEvent(largestHall(), largeEventOrders), search.tryFullShard(holdfast.EventsPerShardMax))
+	out.Progress("commands in the largest halls, and in a full shard")
+	err := cmp.Or(search.tryLargeEvent(largestHall(), largeEventOrders), search.tryFullShard(holdfast.EventsPerShardMax),
+		search.tryBallot(largestBallotHall(), worstBallotEntries))
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 func TestTheSlowHallsFitTheDefaultQuotas(t *testing.T) {
 	var seats, bytes int64
 	quotas := holdfast.Quotas{}.WithDefaults()
-	for _, h := range append(slowHalls(), largestHall()) {
+	for _, h := range append(slowHalls(), largestHall(), largestBallotHall()) {
 		if err := h.spec.Validate(); err != nil {
 			t.Errorf("%s: %v", h.spec.Name, err)
 		}
@@ -32,14 +32,16 @@ func TestTheSlowHallsFitTheDefaultQuotas(t *testing.T) {
 func TestTheSearchReachesEveryKindOfCommand(t *testing.T) {
 	var search commandSearch
 	hall := slowHalls()[0]
-	for _, err := range []error{search.tryHall(hall), search.tryLargeEvent(hall, 10), search.tryFullShard(40)} {
+	for _, err := range []error{search.tryHall(hall), search.tryLargeEvent(hall, 10), search.tryFullShard(40),
+		search.tryBallot(hall, 500)} {
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
 	found := search.dearest()
 	for _, want := range []string{"wish", "choices", "swap", "release, with a full waitlist", "allocate", "remove rows",
-		"bring removed rows back", "offload", "reload", "import", "store a picture"} {
+		"bring removed rows back", "offload", "reload", "import", "store a picture", "enter a ballot",
+		"a step of a ballot's seal", "a step of a ballot's draw"} {
 		at := slices.IndexFunc(found, func(c cost) bool { return strings.HasPrefix(c.What, want) })
 		switch {
 		case at < 0:

@@ -28,6 +28,7 @@ type commandSearch struct {
 	hall    *slowHall
 	machine *fsm.Machine
 	event   holdfast.EventID // that commands are about
+	wallMs  int64            // of the next log entry
 	serial  uint64           // of commands and buyers
 	err     error            // the first command that was invalid, or that was needed and refused
 }
@@ -41,6 +42,7 @@ func (s *commandSearch) open(h *slowHall) {
 	s.hall = h
 	s.machine = fsm.New(fsm.Config{Shard: 1})
 	s.event = 1
+	s.wallMs = 1
 	s.need(byOrganization, "create the event", &command.PutEvent{Spec: h.spec})
 	for _, c := range h.blocks() {
 		s.need(byOrganization, "block seats", c)
@@ -99,7 +101,7 @@ func (s *commandSearch) prepare(by string, c command.Command) func() holdfast.Ou
 	if by == byOrganization {
 		entry = command.AppendAuthors(entry, []command.AuthorRange{{Author: slowOrganization + "/" + slowOwner}})
 	}
-	entry = command.FinishEntry(entry, 1, 1, 1)
+	entry = command.FinishEntry(entry, 1, s.wallMs, 1)
 	return func() holdfast.Outcome {
 		out := command.Output{WantResults: true}
 		s.machine.Apply(s.machine.Index()+1, entry, &out)
