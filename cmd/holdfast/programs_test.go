@@ -4,12 +4,15 @@ package main
 
 import (
 	"bytes"
+	"encoding/hex"
 	"encoding/json"
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/client/ballot"
 	"github.com/holdfast-db/holdfast/cmd/internal/demo"
 	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
 )
@@ -79,4 +82,61 @@ func TestBenchMinute(t *testing.T) {
 	if got.BuyersAnswered != 500 || got.Sold != 100 || got.CDNRequests == 0 || got.CommandsPerOrder["sell"] < 1 {
 		t.Error(out)
 	}
+}
+
+// TestDemoWithABallot checks that the whole story happens: winners get their mails and pay, and unpaid seats go on.
+func TestDemoWithABallot(t *testing.T) {
+	var got struct {
+		Sold, Held, Orders int
+		Ballot             struct {
+			Entries, Winners, Receipts int
+			LaterOffers                int `json:"later_offers"`
+			HoldsCompared              int `json:"holds_compared"`
+			Verified                   bool
+			Record, Digest             string
+		}
+	}
+	out := runProgram(t, "demo --ballot --exit --no-kill --buyers 300 --seats 300 --arrival-window 3s --data-dir "+t.TempDir(),
+		&got, exitOK)
+	b := got.Ballot
+	if b.Entries != 300 || b.Receipts != 300 || !b.Verified || b.HoldsCompared == 0 || b.LaterOffers == 0 {
+		t.Error(out)
+	}
+	if got.Orders < b.Winners/2 || got.Held != 0 {
+		t.Error(out)
+	}
+	record, err := os.ReadFile(b.Record)
+	if err != nil {
+		t.Fatal(err)
+	}
+	digest, _ := hex.DecodeString(b.Digest)
+	if report, err := ballot.Verify(bytes.NewReader(record), ballot.Options{Digest: digest}); err != nil || !report.DigestChecked {
+		t.Errorf("the saved record: %+v, %v", report, err)
+	}
+}
+
+// TestBenchBallot runs a small "bench ballot" with real processes. It checks only the results that do not depend on the
+// machine's speed.
+func TestBenchBallot(t *testing.T) {
+	var got map[string]any
+	out := runProgram(t, "bench ballot --entries 2000 --seats 500 --short", &got, exitOK)
+	for _, name := range strings.Fields(`entries_per_second sealed_ms decided_ms holds hold_p99_ms bytes_per_entry winners
+		verify_ms`) {
+		if value, _ := got[name].(float64); value <= 0 {
+			t.Errorf("%s is %v", name, got[name])
+		}
+	}
+	if got["entries"] != 2000.0 || got["seats"] != 500.0 || got["verified"] != true || got["holds_compared"] != got["winners"] {
+		t.Error(out)
+	}
+}
+
+func TestBenchBallotFailsIfItClosesTooSoon(t *testing.T) {
+	startsProcesses(t)
+	line := "bench ballot --entries 1000000 --seats 500 --entry-time 1s"
+	out, err := exec.CommandContext(t.Context(), e2e.Binary(t), strings.Fields(line)...).CombinedOutput()
+	if err == nil {
+		t.Error("it has succeeded")
+	}
+	mustContain(t, string(out), "of 1000000 entries; give it a longer --entry-time")
 }

@@ -14,6 +14,8 @@ func TestEachCheckCanFail(t *testing.T) {
 		"":                                 func(*MinuteReport) {},
 		"all replicas have the same state": func(r *MinuteReport) { r.StateHashEqual = false },
 		WriteGapCheckName:                  func(r *MinuteReport) { r.Faults[0].WriteGapMs = writeGapMax.Milliseconds() + 1 },
+		"the ballot can be verified":       func(r *MinuteReport) { r.Ballot.Verified = false },
+		"the winners got their mails":      func(r *MinuteReport) { r.BuyersAnswered = 0 },
 		"the event sold out":               func(r *MinuteReport) { r.Sold-- },
 		"no hold expired under the provider's rate limit": func(r *MinuteReport) { r.HoldsExpiredPaying++ },
 		"product_cpu_ms_per_order has not grown":          func(r *MinuteReport) { r.CPUPerOrderMs *= 2 },
@@ -28,6 +30,7 @@ func TestEachCheckCanFail(t *testing.T) {
 		r.StateHashEqual = true
 		r.Faults = []faultReport{{WriteGapMs: 500}}
 		r.OrdersPerS = 100
+		r.Ballot = &ballotReport{Verified: true, Winners: 4}
 		r.Crawler = &crawlReport{Events: 3, Pages: 3}
 		before := r
 		plant(&r)

@@ -1,6 +1,7 @@
 // Package demo runs a complete ticket sale on this machine, with a cluster, two frontends and thousands of simulated
 // buyers (package crowd). It kills the leader in the middle of the sale, and audits the result at the end. This file
-// has the overall sequence, sale.go runs the sale itself, and minute.go measures it for "bench minute".
+// has the overall sequence, sale.go runs the sale itself, ballot.go runs a ballot instead, and minute.go measures the sale
+// for "bench minute".
 package demo
 
 import (
@@ -63,6 +64,9 @@ type demoFlags struct {
 	seed          uint64
 	noKill        bool
 
+	withBallot bool
+	entryTime  time.Duration // of the ballot; if 0, runDemo chooses it
+
 	asCompany     bool
 	companyEvents int // of the company; 0 means that the site has no past
 
@@ -95,11 +99,16 @@ On a terminal the cluster keeps running after the sale until you press q or Ctrl
 With --no-crowd there are no simulated buyers: open the printed address in a browser and buy tickets yourself. Processes
 that you kill are restarted.
 
+With --ballot there is a ballot instead of the waiting room. Simulated people enter it, and so can you: the demo prints
+the page, and a mailbox for your mails. It seals the entries, signs the beacon's round itself so that it needs no network,
+and draws. Winners pay, and unpaid seats go to the next entries. Before the audit it saves the record and verifies it.
+
 With --company there is no crowd either. The site has a year behind it: three organizations, past and coming events,
 orders in every state, and staff in every role, each with a link that signs in to the dashboard.`,
 		Example: `  holdfast demo
   holdfast demo --exit --buyers 3000 --seats 4000 -o json
   holdfast demo --no-crowd --prequeue 1m
+  holdfast demo --ballot
   holdfast demo --event festival
   holdfast demo --event tour --no-crowd
   holdfast demo --company`,
@@ -109,6 +118,10 @@ orders in every state, and staff in every role, each with a link that signs in t
 				return console.Usage(cmd, "--nodes must be at least 1, --buyers and --seats at least 0")
 			}
 			switch {
+			case cmd.Flags().Changed("entry-time") && !f.withBallot:
+				return console.Usage(cmd, "--entry-time needs --ballot")
+			case f.entryTime != 0 && (f.entryTime < entryTimeShort || f.entryTime > time.Hour):
+				return console.Usage(cmd, "--entry-time must be %v to 1h", entryTimeShort)
 			case f.companyEvents < company.EventsMin || f.companyEvents > companyEventsMax:
 				return console.Usage(cmd, "--events must be %d to %d", company.EventsMin, companyEventsMax)
 			case f.asCompany:
@@ -143,6 +156,12 @@ orders in every state, and staff in every role, each with a link that signs in t
 		"file with the mail server that the frontends use; see frontend run")
 	c.Flags().BoolVar(&f.asCompany, "company", false, "serve a company with a year behind it, until Ctrl-C")
 	c.Flags().IntVar(&f.companyEvents, "events", companyEventsDefault, "with --company: number of its events")
+	c.Flags().BoolVar(&f.withBallot, "ballot", false, "give the seats away in a ballot, instead of through a waiting room")
+	c.Flags().DurationVar(&f.entryTime, "entry-time", 0,
+		"with --ballot: how long it takes entries, and winners have to pay; 0: a minute if the demo stays open, or else 6s")
+	for _, other := range []string{"company", "event", "no-crowd", "prequeue", "mail-config"} {
+		c.MarkFlagsMutuallyExclusive("ballot", other)
+	}
 	for _, ofSale := range []string{"event", "buyers", "seats", "arrival-window", "no-kill", "no-crowd", "prequeue"} {
 		c.MarkFlagsMutuallyExclusive("company", ofSale)
 	}
@@ -176,7 +195,8 @@ type demoReport struct {
 	HoldP99Ms        float64        `json:"hold_p99_ms"`
 	HoldP99AllMs     float64        `json:"hold_p99_with_faults_ms"`
 	Faults           []faultReport  `json:"faults"`
-	Door             *doorReport    `json:"door,omitempty"` // after the sale, which the other fields describe
+	Ballot           *ballotReport  `json:"ballot,omitempty"` // "joined" then counts its entries, and "admitted" its offers
+	Door             *doorReport    `json:"door,omitempty"`   // after the sale, which the other fields describe
 	StateHashEqual   bool           `json:"state_hash_equal"`
 	Nodes            int            `json:"nodes"`
 	Seed             uint64         `json:"seed"`
@@ -202,6 +222,7 @@ type demonstration struct {
 	director     *rehearsal.Director
 	crowd        *crowd.Crowd
 	doors        atomic.Pointer[crowd.Doors] // nil until they open
+	ballot       *ballotDemo                 // nil with a waiting room
 	endsAtDoor   bool
 	blockedSeats int
 	screen       *screen
@@ -236,6 +257,11 @@ func runDemo(ctx context.Context, out *console.Console, f demoFlags) (err error)
 	defer stop()
 	d.screen = newScreen(out, stop)
 	defer d.screen.release()
+	stays := f.stay || d.screen.terminal && !f.exit
+	if stays {
+		d.entryTime = cmp.Or(d.entryTime, entryTimeForPeople)
+	}
+	d.entryTime = cmp.Or(d.entryTime, entryTimeShort)
 	if err := d.open(ctx); err != nil {
 		return errors.Join(err, d.close())
 	}
@@ -244,7 +270,7 @@ func runDemo(ctx context.Context, out *console.Console, f demoFlags) (err error)
 	}
 	if err = d.runSale(ctx); err == nil {
 		d.screen.close()
-		if err = out.Print(d.report); err == nil && (f.stay || d.screen.terminal && !f.exit) {
+		if err = out.Print(d.report); err == nil && stays {
 			d.keepOpen(ctx)
 		} else {
 			out.Progress("\nThe organizer's dashboard stops now; --stay keeps it running:\n\n  %s", d.dashboardLink)
@@ -293,6 +319,9 @@ func (f demoFlags) adapt(spec eventspec.Spec) (_ eventspec.Spec, err error) {
 		// spaces.
 		spec.Allocations = nil
 		spec.Accessible = eventspec.Accessible{}
+	}
+	if f.withBallot { // prepareBallot sets its times
+		return spec, nil
 	}
 	spec.HoldRules.HoldTTLMs = uint32(demoHoldTTL / time.Millisecond)
 	spec.HoldRules.PayWindowMs = uint32(demoPayWindow / time.Millisecond)
@@ -350,10 +379,8 @@ func (d *demonstration) open(ctx context.Context) (err error) {
 	if err := d.blockSeats(ctx); err != nil {
 		return err
 	}
-	for _, date := range d.dates() {
-		if err := queue.Open(ctx, d.client, date.EventRef); err != nil {
-			return err
-		}
+	if err := d.prepareAdmission(ctx); err != nil {
+		return err
 	}
 	if d.shop, err = d.cluster.StartShop(d.shopConfig()); err != nil {
 		return err
@@ -361,11 +388,24 @@ func (d *demonstration) open(ctx context.Context) (err error) {
 	if err := d.shop.Ready(ctx, d.spec.Name); err != nil {
 		return err
 	}
-	d.screen.log("created the event %q with %d seats and a waiting room", d.spec.Title, d.units()-d.blockedSeats)
+	d.screen.log("created the event %q with %d seats", d.spec.Title, d.units()-d.blockedSeats)
 	for _, address := range d.shop.Addresses {
 		d.screen.log("shop: %s/e/%s", address, d.spec.ShowName())
 	}
 	return errors.Join(d.cluster.WriteTargets(d.prometheusTargetsFile), d.openDashboard(ctx))
+}
+
+// prepareAdmission opens the waiting room, or prepares the ballot.
+func (d *demonstration) prepareAdmission(ctx context.Context) error {
+	if d.withBallot {
+		return d.prepareBallot(ctx)
+	}
+	for _, date := range d.dates() {
+		if err := queue.Open(ctx, d.client, date.EventRef); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (f demoFlags) shopConfig() localcluster.ShopConfig {
@@ -401,11 +441,19 @@ func (d *demonstration) blockSeats(ctx context.Context) error {
 }
 
 func (o demoReport) Table(w io.Writer) {
+	heads := []any{"SOLD", "FREE", "HELD", "BLOCKED", "CAPACITY", "ORDERS"}
+	values := []any{o.Sold, o.Free, o.Held, o.Blocked, o.Capacity, o.Orders}
+	if b := o.Ballot; b != nil {
+		heads = append(heads, "ENTRIES", "WINNERS", "SEATS WON", "LATER OFFERS", "MAILS")
+		values = append(values, b.Entries, b.Winners, b.SeatsWon, b.LaterOffers, b.Mails)
+	} else {
+		heads = append(heads, "BUYERS", "JOINED", "ADMITTED", "HOLD P50", "HOLD P99", "CLAIMS/S")
+		values = append(values, o.Buyers, o.Joined, o.Admitted,
+			fmt.Sprintf("%.1f ms", o.HoldP50Ms), fmt.Sprintf("%.1f ms", o.HoldP99Ms), fmt.Sprintf("%.0f", o.ClaimsPerS))
+	}
 	console.Row(w)
-	console.Row(w, "SOLD", "FREE", "HELD", "BLOCKED", "CAPACITY", "ORDERS", "BUYERS", "JOINED", "ADMITTED", "HOLD P50",
-		"HOLD P99", "CLAIMS/S")
-	console.Row(w, o.Sold, o.Free, o.Held, o.Blocked, o.Capacity, o.Orders, o.Buyers, o.Joined, o.Admitted,
-		fmt.Sprintf("%.1f ms", o.HoldP50Ms), fmt.Sprintf("%.1f ms", o.HoldP99Ms), fmt.Sprintf("%.0f", o.ClaimsPerS))
+	console.Row(w, heads...)
+	console.Row(w, values...)
 	console.Row(w)
 	console.Row(w, "AUDIT")
 	for _, c := range o.Checks {
@@ -428,6 +476,9 @@ func (d *demonstration) close() error {
 	}
 	if d.cluster != nil {
 		errs = append(errs, d.cluster.Stop())
+	}
+	if d.ballot != nil {
+		d.ballot.mailbox.close()
 	}
 	return errors.Join(errs...)
 }

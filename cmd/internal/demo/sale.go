@@ -21,6 +21,9 @@ import (
 // runSale starts the simulated buyers, opens the sale and kills the leader. It then waits for all holds and payments to
 // finish, and audits the result.
 func (d *demonstration) runSale(ctx context.Context) error {
+	if d.withBallot {
+		return d.runBallot(ctx)
+	}
 	if err := d.gather(ctx, d.directorConfig(), d.crowdConfig()); err != nil {
 		return err
 	}
@@ -83,7 +86,18 @@ func (d *demonstration) gather(ctx context.Context, sale rehearsal.Config, buyer
 }
 
 // sell runs the director and its crowd, and from the opening on the callback `faults`.
-func (d *demonstration) sell(ctx context.Context, faults func(context.Context) error) (rehearsal.Result, error) {
+func (d *demonstration) sell(ctx context.Context, faults func(context.Context) error) (result rehearsal.Result, _ error) {
+	play := func(ctx context.Context) error { return d.crowd.Play(ctx, d.director, nil) }
+	err := d.withFaults(ctx, faults, play, func(ctx context.Context) (err error) {
+		result, err = d.director.Run(ctx)
+		return err
+	})
+	return result, err
+}
+
+// withFaults runs sale, with buyers beside it, and from the opening on with faults. The first to fail stops the others, and
+// so does a frontend that fails.
+func (d *demonstration) withFaults(ctx context.Context, faults, buyers, sale func(context.Context) error) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	var background sync.WaitGroup
 	defer func() {
@@ -107,12 +121,12 @@ func (d *demonstration) sell(ctx context.Context, faults func(context.Context) e
 		}
 	})
 	background.Go(func() {
-		if err := d.crowd.Play(ctx, d.director, nil); err != nil {
+		if err := buyers(ctx); err != nil {
 			stop(err)
 		}
 	})
-	result, err := d.director.Run(ctx)
-	return result, cmp.Or(context.Cause(ctx), err)
+	err := sale(ctx)
+	return cmp.Or(context.Cause(ctx), err)
 }
 
 // killLeader kills the leader of the event's shard in the middle of the sale and restarts it after restartDelay.
@@ -200,6 +214,11 @@ func (o *demoReport) checkRun() {
 		o.Check(WriteGapCheckName, f.WriteGapMs > 0 && f.WriteGapMs <= writeGapMax.Milliseconds(),
 			"%d ms without an acknowledged claim after %s was killed; the limit is %d ms",
 			f.WriteGapMs, f.Member, writeGapMax.Milliseconds())
+	}
+	if o.Ballot != nil {
+		o.Check("the ballot can be verified", o.Ballot.Verified, "%s", o.Ballot.verdict())
+		o.Check("the winners got their mails", o.BuyersAnswered > 0 || o.Ballot.Winners == 0,
+			"%d of %d offers were read in time by simulated entrants", o.BuyersAnswered, o.Admitted)
 	}
 	if o.Door != nil {
 		o.checkDoor(o.Door)

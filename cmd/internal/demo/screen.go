@@ -139,6 +139,9 @@ func (s *screen) watch(ctx context.Context, d *demonstration) {
 				s.render(ctx, d, e, rate)
 			} else if d.doors.Load() != nil {
 				s.log("%s", d.doorLine())
+			} else if d.ballot != nil {
+				s.log("sold %5d  held %5d  free %5d of %d | %s paid | %s",
+					e.Total.Sold, e.Total.Held+e.Total.Paying, e.Total.Free, d.units(), d.paid(), d.ballotLine(ctx))
 			} else {
 				live := &d.crowd.Live
 				limit := holdfast.LimitedByNone
@@ -159,8 +162,13 @@ func (s *screen) render(ctx context.Context, d *demonstration, e view.Event, rat
 	var b strings.Builder
 	fmt.Fprintf(&b, "holdfast demo   %s   %.1f s\n\n", d.spec.Title, time.Since(s.began).Seconds())
 	live := &d.crowd.Live
-	fmt.Fprintf(&b, "buyers    %6d arrived  %6d in queue  %6d shopping\n",
-		live.Arrived.Load(), live.InQueue.Load(), live.Shopping.Load())
+	if d.ballot != nil {
+		fmt.Fprintf(&b, "ballot    %s\n", d.ballotLine(ctx))
+		fmt.Fprintf(&b, "buyers    %6d got an offer  %6d paying\n", live.Arrived.Load(), live.Shopping.Load())
+	} else {
+		fmt.Fprintf(&b, "buyers    %6d arrived  %6d in queue  %6d shopping\n",
+			live.Arrived.Load(), live.InQueue.Load(), live.Shopping.Load())
+	}
 	fmt.Fprintf(&b, "responses %6d  %6.0f/s\n", live.Answers.Load(), rate)
 	if queue := e.Queue; queue != nil {
 		fmt.Fprintf(&b, "queue     %6d entries  %6d called   %6d yet to come   %s, limited by %s\n",
@@ -200,7 +208,11 @@ func (s *screen) render(ctx context.Context, d *demonstration, e view.Event, rat
 	for _, line := range s.messages {
 		fmt.Fprintln(&b, line)
 	}
-	fmt.Fprintf(&b, "\nwatch it in a browser: %s\npress q to quit\n", d.dashboardLink)
+	b.WriteString("\n")
+	if d.ballot != nil {
+		fmt.Fprintln(&b, strings.Join(d.invitation(), "\n"))
+	}
+	fmt.Fprintf(&b, "watch it in a browser: %s\npress q to quit\n", d.dashboardLink)
 	const (
 		clear      = "\x1b[2J"
 		home       = "\x1b[H"

@@ -142,6 +142,11 @@ func (d *demonstration) printInstructions(until string) {
 	if err != nil {
 		self = "holdfast"
 	}
+	examples := fmt.Sprintf(`%[1]s event open %[2]s && %[1]s hold create %[2]s --buyer ada --best 2
+  %[1]s queue show %[2]s && %[1]s queue verify-draw %[2]s`, self, d.spec.Name)
+	if b := d.report.Ballot; b != nil {
+		examples = fmt.Sprintf("%s ballot verify %s --digest %s", self, b.Record, b.Digest)
+	}
 	d.console.Progress(`
 The cluster stays up until you press %[6]s. In a browser:
 
@@ -152,12 +157,12 @@ In another terminal:
   export %[1]s=%[2]s
   %[3]s cluster status
   %[3]s event show %[4]s
-  %[3]s event open %[4]s && %[3]s hold create %[4]s --buyer ada --best 2
-  %[3]s queue show %[4]s && %[3]s queue verify-draw %[4]s
+  %[8]s
   %[3]s cluster verify
 
 The organizer's dashboard:
 
   %[7]s
-`, console.EndpointsEnv, strings.Join(d.cluster.Endpoints(), ","), self, d.spec.Name, d.shop.Addresses[0], until, d.dashboardLink)
+`, console.EndpointsEnv, strings.Join(d.cluster.Endpoints(), ","), self, d.spec.Name, d.shop.Addresses[0], until, d.dashboardLink,
+		examples)
 }

@@ -31,6 +31,7 @@ type evidence struct {
 
 	buyers, answered int // visitors who were to come, and those whose visit came to an end
 
+	isBallot         bool // the sale has no waiting room
 	queue            holdfast.Queue
 	visits           []Visit
 	drawError        error             // error from verifying the queue's draw, or nil
@@ -64,14 +65,12 @@ func (d *Director) collectEvidence(ctx context.Context, told *Told) (evidence, e
 	if err != nil {
 		return e, err
 	}
-	if e.queue, err = c.Queue(ctx, room); err != nil {
-		return e, err
+	e.isBallot = !e.event.Spec.Queue.Enabled && e.event.Spec.BallotPhaseAt(0) >= 0
+	if !e.isBallot {
+		if err := e.readQueue(ctx, c, room); err != nil {
+			return e, err
+		}
 	}
-	record, err := c.DrawRecord(ctx, room)
-	if err != nil {
-		return e, err
-	}
-	e.drawError = draw.Verify(record)
 	for _, date := range d.cfg.Dates[1:] {
 		var other evidence
 		if err := other.read(ctx, c, date.EventRef); err != nil {
@@ -84,6 +83,17 @@ func (d *Director) collectEvidence(ctx context.Context, told *Told) (evidence, e
 	}
 	err = d.readMoney(ctx, &e)
 	return e, err
+}
+
+func (e *evidence) readQueue(ctx context.Context, c *client.Client, room holdfast.EventRef) (err error) {
+	if e.queue, err = c.Queue(ctx, room); err != nil {
+		return err
+	}
+	record, err := c.DrawRecord(ctx, room)
+	if err == nil {
+		e.drawError = draw.Verify(record)
+	}
+	return err
 }
 
 func (d *Director) readMoney(ctx context.Context, e *evidence) error {
@@ -185,8 +195,10 @@ func auditSale(e evidence) Audit {
 		sum.Differences = slices.Concat(sum.Differences, date.reconciliation.Differences)
 	}
 	r.checkConfirmedSales(e)
-	r.checkQueueOutcomes(e)
-	r.checkQueue(e)
+	if !e.isBallot {
+		r.checkQueueOutcomes(e)
+		r.checkQueue(e)
+	}
 	r.checkMoney(e)
 	r.Check("every buyer got an answer", e.answered == e.buyers, "%d of %d buyers were answered", e.answered, e.buyers)
 	return r

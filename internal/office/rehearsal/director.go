@@ -102,21 +102,29 @@ func (d *Director) Run(ctx context.Context) (none Result, _ error) {
 	if err := callHook(ctx, d.cfg.AfterCrowd); err != nil {
 		return none, err
 	}
+	result, err := d.Conclude(ctx, &d.told, d.cfg.Plan.Visitors, d.results.Answered)
+	if err == nil {
+		result.Report = d.report(&result.Audit)
+	}
+	return result, err
+}
+
+// Conclude waits until the sale is settled, and audits it against what its buyers were told. The result has no report. Run
+// ends with it; call it instead of Run for a ballot, whose sale needs no director.
+func (d *Director) Conclude(ctx context.Context, told *Told, buyers, answered int) (none Result, _ error) {
 	if err := d.awaitSettlement(ctx); err != nil {
 		return none, err
 	}
 	if err := callHook(ctx, d.cfg.BeforeAudit); err != nil {
 		return none, err
 	}
-
-	found, err := d.collectEvidence(ctx, &d.told)
+	found, err := d.collectEvidence(ctx, told)
 	if err != nil {
 		return none, err
 	}
-	found.buyers = d.cfg.Plan.Visitors
-	found.answered = d.results.Answered
-	audit := auditSale(found)
-	return Result{Report: d.report(&audit), Audit: audit, Orders: found.orders}, nil
+	found.buyers = buyers
+	found.answered = answered
+	return Result{Audit: auditSale(found), Orders: found.orders}, nil
 }
 
 func callHook(ctx context.Context, hook func(context.Context) error) error {
