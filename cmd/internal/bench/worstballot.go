@@ -27,7 +27,11 @@ func largestBallotHall() *slowHall {
 }
 
 // tryBallot runs a ballot in a hall, with this many entries. Every tenth has the dearest wish that tryHall has found there.
+// It skips a hall that is too large for a ballot.
 func (s *commandSearch) tryBallot(hall *slowHall, entries int) error {
+	if hall.spec.Units() > eventspec.BallotUnitsMax {
+		return nil
+	}
 	h := *hall
 	h.spec.Phases = []eventspec.Phase{{Name: "ballot", Opens: eventspec.LocalTime{UnixMs: 1},
 		Ballot: eventspec.BallotRules{Closes: eventspec.LocalTime{UnixMs: worstBallotCloseMs}}}}
