@@ -28,6 +28,8 @@ const (
 	// full load, or 20 s at half load.
 	requestsPerSeat = 20
 	seatsMin        = 300
+	// ballotCostFactor makes the venue of a ballot smaller: its mails are sent, and its winners have only seconds to pay.
+	ballotCostFactor = 3
 
 	// By default, the admission rate is chosen to admit all buyers within saleSeconds, but is at least demoRateMin per
 	// second.
@@ -61,6 +63,9 @@ func (f *demoFlags) chooseSize(ctx context.Context) error {
 	rate, err := measureMachine(ctx)
 	if err != nil {
 		return err
+	}
+	if f.withBallot {
+		rate /= ballotCostFactor
 	}
 	f.seats, f.buyers = defaultSize(*f, file.Spec.Units()*max(len(file.Dates), 1), rate)
 	f.admissionRate = max(f.buyers/saleSeconds, demoRateMin)
