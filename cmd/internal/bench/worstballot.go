@@ -73,7 +73,8 @@ func (s *commandSearch) stepBallot(what string, until holdfast.BallotState, entr
 			s.err = fmt.Errorf("the ballot in the hall %s stays %s", s.hall.spec.Name, state)
 		}
 		entry := command.FinishEntry(command.BeginEntry(nil), 1, s.wallMs, 0)
-		s.measure(byCluster, what, what, func() string {
+		kind := fmt.Sprint(what, s.hall.oversized) // an oversized hall must not hide what every organization can cause
+		s.measure(byCluster, kind, what, func() string {
 			s.machine.Apply(s.machine.Index()+1, entry, &command.Output{})
 			return "ok"
 		})
