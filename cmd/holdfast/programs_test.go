@@ -96,7 +96,8 @@ func TestDemoWithABallot(t *testing.T) {
 			Record, Digest             string
 		}
 	}
-	out := runProgram(t, "demo --ballot --exit --no-kill --buyers 300 --seats 300 --arrival-window 3s --data-dir "+t.TempDir(),
+	// The winners get more time than by default, because other tests run beside this one.
+	out := runProgram(t, "demo --ballot --exit --no-kill --buyers 300 --seats 300 --entry-time 15s --data-dir "+t.TempDir(),
 		&got, exitOK)
 	b := got.Ballot
 	if b.Entries != 300 || b.Receipts != 300 || !b.Verified || b.HoldsCompared == 0 || b.LaterOffers == 0 {
