@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
-// This file stores the entries of a ballot. There can be millions, so an entry takes about 350 bytes, of which the encrypted
-// address is half.
+// This file stores the entries of a ballot. There can be millions, so an entry takes about 250 bytes, of which the encrypted
+// address is 100.
 
 // ballotEntries is the table of a ballot's entries.
 type ballotEntries struct {

@@ -52,7 +52,7 @@ func entryID(n int) holdfast.HoldID {
 }
 
 func enter(n int, wish holdfast.BallotWish) *command.EnterBallot {
-	return &command.EnterBallot{Buyer: entrant(n), Wish: wish, Entry: entryID(n), Person: make([]byte, 165),
+	return &command.EnterBallot{Buyer: entrant(n), Wish: wish, Entry: entryID(n), Person: make([]byte, 101),
 		MailHash: holdfast.MailHash(entrant(n))}
 }
 

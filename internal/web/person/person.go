@@ -171,7 +171,8 @@ func invalidField(field, format string, args ...any) error {
 }
 
 // Before encryption, a Person is encoded as a version byte and TicketVersionMin (uint16), followed by its texts, each
-// prefixed by a uint16 length. Zero padding to a multiple of padBytes hides the length of the address.
+// prefixed by a uint16 length. Zero padding to a multiple of padBytes hides the length of the address. An address
+// alone, of up to about 40 bytes, is padded to half of that, because a ballot keeps a million of them in memory.
 const (
 	plaintextVersion = 3
 	padBytes         = 128
@@ -189,7 +190,11 @@ func (p Person) pack() []byte {
 	for _, text := range p.texts() {
 		b = append(binary.LittleEndian.AppendUint16(b, uint16(len(*text))), *text...)
 	}
-	return append(b, make([]byte, (padBytes-len(b)%padBytes)%padBytes)...)
+	size := padBytes
+	if p == (Person{Mail: p.Mail, Language: p.Language}) && len(b) <= padBytes/2 {
+		size = padBytes / 2
+	}
+	return append(b, make([]byte, (size-len(b)%size)%size)...)
 }
 
 func unpack(b []byte) (p Person, err error) {

@@ -41,6 +41,26 @@ func vault(t *testing.T) (*person.Vault, *client.Client, *testcluster.Cluster) {
 	return person.NewVault(person.RandomMasterKeys(), person.StoreOf(c)), c, cluster
 }
 
+func TestPaddingHidesTheLengthOfUsualAddresses(t *testing.T) {
+	v, _, _ := vault(t)
+	size := func(p person.Person) int {
+		blob, err := v.Encrypt(t.Context(), event, hold, p)
+		must(t, err)
+		return len(blob)
+	}
+	short := person.Person{Mail: "a@example.org", Language: "de"}
+	long := person.Person{Mail: "annabelle.oberhuber-smith@example.org", Language: "de"}
+	alone := size(short)
+	if size(long) != alone {
+		t.Errorf("addresses alone take %d and %d bytes", alone, size(long))
+	}
+	short.Name = "Al"
+	long.Name = "Annabelle Oberhuber-Smith"
+	if size(long) != size(short) || size(short) <= alone {
+		t.Errorf("with names they take %d and %d bytes, and alone %d", size(short), size(long), alone)
+	}
+}
+
 func TestEncryptBindsToEventAndHold(t *testing.T) {
 	v, c, _ := vault(t)
 	ctx := t.Context()
