@@ -126,8 +126,11 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 		}
 	}
 	v.NewTab = s.newTabForm(p, h, "/e/"+p.Event.Ref.Name+"/checkout")
-	shop.ShowTimer(p, h, queue.Status{})
-	if v.State == page.CheckoutDetails {
+	v.ByBallot = present.CurrentBallot(p.Event.Spec(), p.Now()) != nil
+	if v.Hold.PayByMs == 0 {
+		shop.ShowTimer(p, h, queue.Status{})
+	}
+	if p.Frame.Timer != nil && v.State == page.CheckoutDetails {
 		p.Frame.Timer.Form = "pay"
 	}
 	p.Policy.Pay = v.Pay

@@ -74,6 +74,17 @@ var texts = map[string]string{
 	"too_many_waitlist_joins": locale.Message("Many people are joining the waitlist. Please try again in a minute."),
 	"waitlist_link":           locale.Message("This link is incomplete or older than one hour. Join the waitlist again."),
 
+	// Ballots.
+	"entrant_unknown":      locale.Message("Please confirm your email address first. Each person has one entry."),
+	"ballot_needs_storage": locale.Message("This shop cannot take entries at the moment. Please tell the organizer."),
+	"wish_empty":           locale.Message("Choose at least one ticket."),
+	"too_many_entries": locale.Message(
+		"Many people on your network are entering. You are not entered yet. Please try again in a few minutes. " +
+			"Entering earlier gives no advantage."),
+	"too_many_entry_changes": locale.Message("That was a little fast. Nothing was changed. Please try again in a minute."),
+	"no_ballot_offer":        locale.Message("No tickets are reserved for your entry at the moment."),
+	"too_many_downloads":     locale.Message("The record is already being downloaded on your network. Please try again later."),
+
 	// The checkout form.
 	"name_invalid":        locale.Message("Please enter your name, with at most 200 characters."),
 	"billing_invalid":     locale.Message("An invoice needs a name and an address, each of at most 200 characters."),
@@ -218,6 +229,10 @@ var texts = map[string]string{
 	"code_used_up":        locale.Message("This access code was used already."),
 	"waitlist_not_needed": locale.Message("Matching seats are free. Wait for your turn in the queue."),
 	"waitlist_full":       locale.Message("The waitlist is full. You were not added."),
+	"ballot_only":         locale.Message("These tickets are given out by ballot, so you cannot choose seats now."),
+	"ballot_not_open":     locale.Message("The ballot takes no entries at the moment. Nothing was changed."),
+	"ballot_full":         locale.Message("The ballot is full. You were not entered."),
+	"hall_sealed":         locale.Message("The ballot is being drawn. Nothing was changed. Please try again after the result."),
 	"payments_paused": locale.Message(
 		"We can't take payments at the moment. Nothing was charged. Please try again later."),
 	"attempt_over": locale.Message("This payment did not buy any tickets. If anything was charged, we refund it."),

@@ -9,7 +9,7 @@
 //
 //	signin        who the buyer is: mailed links, OpenID Connect, outside shops
 //	queuehttp     the waiting room: join, wait, enter
-//	shop          events, seats, holds and the waitlist
+//	shop          events, seats, holds, the waitlist and ballots
 //	orders        orders, tickets, transfers and receipts
 //	checkouthttp  from a hold to an order: the payment
 //	officehttp    the organizers' API, the staff's sign-in and the dashboard

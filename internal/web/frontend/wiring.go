@@ -191,6 +191,7 @@ func (s *Server) buildShop() {
 		Gate:       &s.gate,
 		Draining:   s.draining.Load,
 		Closed:     s.ctx.Done(),
+		Log:        cfg.Logger,
 		Now:        cfg.Now,
 	})
 	s.orders = orders.New(orders.Config{

@@ -35,6 +35,7 @@ const (
 	AddressChange
 	Invitation
 	Verification
+	BallotEntry
 	transfer
 )
 

@@ -138,6 +138,8 @@ type Sale struct {
 	Zone   *time.Location
 	// Presale is true if the current phase is only for people with an access code or an invitation.
 	Presale bool
+	// Ballot is set if the current or next phase is a ballot. Buyers can then neither choose seats nor join the waitlist.
+	Ballot *BallotTimes
 	// OpensInMs is the time until the sale opens; 0 means it is open, or no time is set.
 	OpensInMs int64
 	OpensMs   int64 // opening time in Unix milliseconds; 0 if not set
@@ -156,7 +158,7 @@ func (s Sale) SoldOut() bool { return s.noneLeft() && s.MoreMs == 0 }
 // MoreComing reports that the tickets that have been on sale are sold, and that more go on sale at MoreMs.
 func (s Sale) MoreComing() bool { return s.noneLeft() && s.MoreMs != 0 }
 
-func (s Sale) noneLeft() bool { return s.Total > 0 && s.Free+s.Held+s.Paying == 0 }
+func (s Sale) noneLeft() bool { return s.Ballot == nil && s.Total > 0 && s.Free+s.Held+s.Paying == 0 }
 
 // Tier is a price category. Price is the total for buying a single ticket, including fees and tax.
 type Tier struct {
@@ -166,6 +168,7 @@ type Tier struct {
 	Price       holdfast.Money
 	Others      []PriceType // prices other than the standard one, such as for children
 	Free, Total int
+	ByBallot    bool // what is free says nothing about a buyer's chances, so it is not shown
 	// Step names the temporary price that currently applies, such as "Early bird", or is empty. StepUntilMs is its end
 	// in Unix milliseconds, or 0 if it has no end time.
 	Step        string
@@ -201,6 +204,10 @@ type Hold struct {
 	Total holdfast.Money
 	// RemainingMs is the time until the hold expires, by the shard's clock.
 	RemainingMs int64
+	// PayByMs is the deadline in Unix milliseconds if it is too far away for a countdown, and otherwise 0. Zone is the
+	// time zone to show it in.
+	PayByMs int64
+	Zone    *time.Location
 }
 
 // Bill is the price of a hold or an order. The line items add up to Total.

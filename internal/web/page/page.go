@@ -43,7 +43,7 @@ type Pages struct {
 var pageNames = []string{
 	"list", "show", "event", "queue", "wish", "seats", "ticketlist", "checkout", "expired", "order", "change-ticket", "accept", "holder",
 	"verify",
-	"waitlist", "find", "draw", "confirm", "error",
+	"waitlist", "ballot", "find", "draw", "confirm", "error",
 }
 
 // New parses the templates. If the theme is invalid, the error names the field.

@@ -103,7 +103,8 @@ type EventView struct {
 	NeedsCode bool
 	Join      JoinForm
 	Draw      *Draw
-	Hold      *Hold // the visitor's open hold; may be nil
+	Results   []Link // to the ballots of earlier phases; the texts are the phases' names
+	Hold      *Hold  // the visitor's open hold; may be nil
 	// PerBuyer and PerHold are the maximum numbers of seats per person and per hold; 0 means no limit.
 	PerBuyer, PerHold int
 }
@@ -127,6 +128,7 @@ type Phase struct {
 	// ForCodes is true if only buyers with an access code may buy in the phase. ForInvited is true if only buyers with
 	// an invited email address may.
 	ForCodes, ForInvited bool
+	Ballot               *BallotTimes // nil unless the phase is a ballot
 }
 
 // Screen says which screen the waiting room shows to a visitor. The HTTP API returns this value in its "page" field.
@@ -278,7 +280,7 @@ type SeatsView struct {
 	AcceptsCode bool
 	// Accessible is true if the event has wheelchair spaces. The page then asks whether the buyer needs one.
 	Accessible bool
-	// ReadOnly is true if it is not the visitor's turn, so they cannot choose seats.
+	// ReadOnly is true if it is not the visitor's turn or the phase is a ballot, so they cannot choose seats.
 	ReadOnly bool
 }
 
@@ -333,6 +335,7 @@ type CheckoutView struct {
 	Event    EventHead
 	State    CheckoutState
 	Hold     Hold
+	ByBallot bool // the phase is a ballot: the seats cannot be changed, and a buyer who gives them up gets no others
 	Bill
 	Extras    []Extra
 	Questions []QuestionGroup
@@ -564,10 +567,18 @@ type ShowView struct {
 	Held              *EventHead // the date on which the visitor has a hold
 }
 
+// BallotDate returns the first date that is sold by ballot, or nil.
+func (v ShowView) BallotDate() *ListedEvent {
+	if at := slices.IndexFunc(v.Dates, func(date ListedEvent) bool { return date.Sale.Ballot != nil }); at >= 0 {
+		return &v.Dates[at]
+	}
+	return nil
+}
+
 // MayChoose reports whether the visitor's turn is good for a date, and it has seats left.
 func (v ShowView) MayChoose(date ListedEvent) bool {
 	return v.Admitted && v.Held == nil && slices.Contains(v.RoomDates, date.Name) && date.Sale.State == holdfast.SaleOpen &&
-		date.Sale.Free > 0
+		date.Sale.Free > 0 && date.Sale.Ballot == nil
 }
 
 // Location is a small drawing of the hall, with the buyer's seats. Its paths are in the syntax of SVG.

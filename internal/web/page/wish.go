@@ -6,9 +6,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// WishForm is the form in which waiting visitors say which seats they want.
+// WishForm is the form in which waiting visitors and the entrants of a ballot say which seats they want.
 type WishForm struct {
-	// Dates are those that share the waiting room. PreferredDates has the names of the chosen ones.
+	// Dates are those that share the waiting room or the ballot. PreferredDates has the names of the chosen ones.
 	Dates          []EventHead
 	PreferredDates [3]string
 	OrAnyDate      bool
@@ -23,7 +23,7 @@ type WishForm struct {
 	Prices                     []holdfast.Money // ascending
 	Sections                   []Section
 
-	// Saved is true if the values below are those of a wish in the browser's cookie, and not the defaults.
+	// Saved is true if the values below are those of the visitor's wish, and not the defaults.
 	Saved                  bool
 	Count, Wheelchairs     int
 	AllowSplit, OrAnywhere bool

@@ -76,6 +76,9 @@ func SaleOf(v *eventcache.View, now time.Time) page.Sale {
 	if spec := &v.Event.Spec; spec.PhaseAt(now.UnixMilli()) < len(spec.Phases) {
 		sale.Presale = spec.Phases[spec.PhaseAt(now.UnixMilli())].Audience != eventspec.ForEveryone
 	}
+	if v.Sale != holdfast.SaleClosed {
+		sale.Ballot = CurrentBallot(&v.Event.Spec, now)
+	}
 	if sale.OpensMs > 0 && v.Sale == holdfast.SaleDraft {
 		sale.OpensInMs = max(0, sale.OpensMs-now.UnixMilli())
 	}
@@ -103,6 +106,7 @@ func SeatsPerHold(p *server.PageRequest) int {
 func Tiers(p *server.PageRequest) []page.Tier {
 	spec := &p.View.Event.Spec
 	zone := EventHead(p).Zone
+	byBallot := CurrentBallot(spec, p.Now()) != nil
 	tiers := make([]page.Tier, len(spec.Tiers))
 	for i, t := range spec.Tiers {
 		n := p.View.Tiers[i]
@@ -113,6 +117,7 @@ func Tiers(p *server.PageRequest) []page.Tier {
 			Price:       p.View.Event.FullPrice(holdfast.TierIndex(i), 0),
 			Free:        n.Free,
 			Total:       TotalSeats(n),
+			ByBallot:    byBallot,
 			Zone:        zone,
 			Others:      PriceTypes(p, holdfast.TierIndex(i), nil)[1:],
 		}
@@ -219,6 +224,7 @@ func Phases(p *server.PageRequest) (phases []page.Phase) {
 			Zone:       zone,
 			ForCodes:   phase.Audience == eventspec.ForCodes,
 			ForInvited: phase.Audience == eventspec.ForAddresses,
+			Ballot:     ballotTimes(spec, i, p.Now()),
 		})
 	}
 	return phases

@@ -2,6 +2,7 @@ package present
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -40,10 +41,17 @@ func Seat(p *server.PageRequest, t holdfast.Ticket) page.Seat {
 		Extra: seat.Extra, PriceType: seat.PriceType, Price: Money(p, seat.PriceMinor)}
 }
 
+// countdownMax is the longest time that pages count down. For a later deadline they show the date and the time.
+const countdownMax = time.Hour
+
 // Hold returns a hold for a page, with its seats in order.
 func Hold(p *server.PageRequest, h holdfast.Hold) *page.Hold {
 	v := &page.Hold{ID: h.ID.String(), State: h.State, Total: h.Total(),
 		RemainingMs: h.TimeLeft().Milliseconds()}
+	if h.TimeLeft() > countdownMax {
+		v.PayByMs = p.Now().Add(h.TimeLeft()).Truncate(time.Minute).UnixMilli()
+		v.Zone = EventHead(p).Zone
+	}
 	for _, t := range ordersummary.InSeatOrder(p.View.Event.Layout, h.Tickets) {
 		v.Seats = append(v.Seats, Seat(p, t))
 	}

@@ -76,16 +76,7 @@ func DrawFacts(p *server.PageRequest) *page.Draw {
 	if d.Drawn {
 		d.Seed = hexHash(q.Seed)
 	}
-	if kind := rules.Beacon.Kind; kind != holdfast.BeaconNone {
-		d.Beacon = "drand quicknet"
-		if kind == holdfast.BeaconChain {
-			d.Beacon = hex.EncodeToString(rules.Beacon.PublicKey[:8]) + "…"
-		}
-		if q.BeaconRound > 0 {
-			d.Beacon = p.Locale.Text("{beacon}, round {round}", "beacon", d.Beacon, "round",
-				p.Locale.Count(int64(q.BeaconRound)))
-		}
-	}
+	d.Beacon = present.Beacon(p, &rules.Beacon, q.BeaconRound)
 	return d
 }
 

@@ -1,7 +1,11 @@
 package queuehttp
 
 import (
+	"net/url"
+	"strings"
+
 	"github.com/holdfast-db/holdfast/internal/web/overload"
+	"github.com/holdfast-db/holdfast/internal/web/present"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -29,6 +33,19 @@ func (s *Service) Routes(holdWish HoldWishFunc) (routes server.Routes) {
 	routes.Add("GET /e/{event}/delay", overload.Arrival, server.Page(s.delayPage))
 	for i, route := range routes {
 		routes[i].Handler = inRoom(route.Handler)
+		if strings.HasPrefix(route.Pattern, "GET /e/") {
+			routes[i].Handler = unlessBallot(routes[i].Handler)
+		}
 	}
 	return routes
+}
+
+// unlessBallot leads to the ballot instead of a page of the waiting room, which such a phase does not have.
+func unlessBallot(next server.Handler) server.Handler {
+	return func(r *server.Request) error {
+		if present.CurrentBallot(r.Event.Spec(), r.Now()) != nil {
+			return r.SeeOther("/e/" + url.PathEscape(r.Event.Ref.Name) + "/ballot")
+		}
+		return next(r)
+	}
 }

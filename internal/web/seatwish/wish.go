@@ -4,6 +4,7 @@ package seatwish
 
 import (
 	"fmt"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,7 +29,7 @@ type Wish struct {
 	Tickets []Kind `json:"tickets,omitempty"`
 	// At most 7 names of the show's dates, in order of preference; none means the event that is asked.
 	Dates     []string `json:"dates,omitempty"`
-	OrAnyDate bool     `json:"or_any_date,omitempty"` // if none of them has the tickets, take another date of the waiting room
+	OrAnyDate bool     `json:"or_any_date,omitempty"` // if none of them has the tickets, take another date of the waiting room or ballot
 }
 
 // Kind asks for places in one section without numbered seats.
@@ -82,7 +83,7 @@ func (w Wish) On(from, to *eventspec.Spec) (_ Wish, ok bool) {
 		if section >= len(from.Sections) {
 			return -1
 		}
-		return slices.IndexFunc(to.Sections, func(s eventspec.Section) bool { return s.Name == from.Sections[section].Name })
+		return sectionNamed(to, from.Sections[section].Name)
 	}
 	wanted := w.Sections
 	w.Sections = nil
@@ -170,6 +171,32 @@ func (w *Wish) Text() string {
 		text += "~@"
 	}
 	return text
+}
+
+// FromForm reads the fields of the template "wishfields" for an event. The result may be invalid: see Wish.Selections.
+func FromForm(form url.Values, spec *eventspec.Spec) Wish {
+	number := func(field string) int {
+		n, _ := strconv.Atoi(form.Get(field))
+		return n
+	}
+	w := Wish{Count: max(number("count"), number("wheelchairs")), Wheelchairs: number("wheelchairs"),
+		AllowSplit: form.Get("together") == "", PriceMaxMinor: int64(number("price")),
+		OrAnywhere: form.Get("anywhere") != ""}
+	for _, field := range form["section"] {
+		section, err := strconv.Atoi(field)
+		if err != nil {
+			break // "any section" ends the list
+		}
+		w.Sections = append(w.Sections, section)
+	}
+	w.Dates = slices.DeleteFunc(slices.Clone(form["date"]), func(name string) bool { return name == "" })
+	w.OrAnyDate = form.Get("any_date") != "" || form.Has("date") && len(w.Dates) == 0
+	for section := range spec.Sections {
+		if count := number("tickets-" + strconv.Itoa(section)); count != 0 {
+			w.Tickets = append(w.Tickets, Kind{Section: section, Count: count})
+		}
+	}
+	return w
 }
 
 // Parse reverses Wish.Text. It returns nil unless text is a valid wish for the event.

@@ -24,7 +24,7 @@ func (s *Server) allowOrigin(h http.Header, r *http.Request) (allowed bool) {
 func (s *Server) Preflight(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	if s.allowOrigin(h, r) {
-		h.Set("Access-Control-Allow-Methods", "GET, POST, PATCH, DELETE")
+		h.Set("Access-Control-Allow-Methods", "GET, POST, PUT, PATCH, DELETE")
 		h.Set("Access-Control-Allow-Headers",
 			"Authorization, Content-Type, Idempotency-Key, If-None-Match, Last-Event-ID, Traceparent")
 		h.Set("Access-Control-Max-Age", "7200")

@@ -53,6 +53,7 @@ var outcomeStatus = map[holdfast.Outcome]int{
 	holdfast.CodeUsedUp:        http.StatusForbidden,
 	holdfast.SessionsFull:      http.StatusTooManyRequests,
 	holdfast.QueueFull:         http.StatusTooManyRequests,
+	holdfast.BallotOnly:        http.StatusForbidden,
 	holdfast.QueueProofInvalid: http.StatusUnauthorized,
 	holdfast.QueueEnded:        http.StatusGone,
 	holdfast.QueueEntryUsed:    http.StatusGone,

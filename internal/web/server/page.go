@@ -79,6 +79,24 @@ func (p *PageRequest) Redirect(path string) error {
 	return p.SeeOther("/e/" + url.PathEscape(p.Event.Ref.Name) + path)
 }
 
+// Forward is Redirect in place of showing a page. The notice that this page would have shown goes along.
+func (p *PageRequest) Forward(path string) error {
+	if notice := p.Frame.Notice; notice != nil {
+		p.SetNotice(notice.Kind, notice.Text)
+	}
+	return p.Redirect(path)
+}
+
+// OnDate returns the request as one for another date of the event's show.
+func (p PageRequest) OnDate(date *eventcache.Event) *PageRequest {
+	r := *p.Request
+	r.Event = date
+	p.Request = &r
+	p.View = r.eventView()
+	p.applyBrand()
+	return &p
+}
+
 // RedirectError sends the browser to another page of the event, which shows the error.
 func (p *PageRequest) RedirectError(err error, path string) error {
 	p.SetErrorNotice(err)

@@ -54,15 +54,23 @@ func (r *Request) SeeOther(to string) error {
 // Cacheable responds with a document and its ETag, or with 304 if the browser already has this version.
 func (r *Request) Cacheable(etag string, body *httpcache.Body) error {
 	encoded := body.Encode(r.Writer.Header(), r.Request)
+	if r.NotModified(etag) {
+		return nil
+	}
+	return r.Bytes(http.StatusOK, "application/json", encoded)
+}
+
+// NotModified sets the response's ETag. If the browser already has this version, it responds with 304 and returns true.
+func (r *Request) NotModified(etag string) bool {
 	// The ETag is weak (W/) because the compressed and uncompressed responses share it.
 	r.Writer.Header().Set("ETag", "W/"+etag)
 	for _, have := range strings.Split(r.Header.Get("If-None-Match"), ",") {
 		if have = strings.TrimPrefix(strings.TrimSpace(have), "W/"); have == etag || have == "*" {
 			r.Writer.WriteHeader(http.StatusNotModified)
-			return nil
+			return true
 		}
 	}
-	return r.Bytes(http.StatusOK, "application/json", encoded)
+	return false
 }
 
 // RedirectTarget validates a redirect target, to prevent open redirects. It accepts only a path on this site or a URL

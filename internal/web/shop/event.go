@@ -200,6 +200,22 @@ type PhaseResponse struct {
 	// Who may buy: codes are access codes, invited are mail addresses.
 	Audience    string `json:"audience" jsonschema_extras:"enumOf=Audience"`
 	WaitingRoom bool   `json:"waiting_room"`
+	// Set if the phase is a ballot: visitors then enter it, and cannot hold seats.
+	Ballot *BallotRulesResponse `json:"ballot,omitempty"`
+}
+
+// BallotRulesResponse has the times of a phase's ballot.
+type BallotRulesResponse struct {
+	ClosesMs    int64  `json:"closes_ms"`     // entries are taken from the phase's opening until then
+	DrawDelayMs uint32 `json:"draw_delay_ms"` // the least time between the record's digest and the draw
+	PayWithinMs uint32 `json:"pay_within_ms"` // the time that a winner has, from their mail on
+}
+
+func newBallotRulesResponse(p *eventspec.Phase) *BallotRulesResponse {
+	if !p.IsBallot() {
+		return nil
+	}
+	return &BallotRulesResponse{p.Ballot.Closes.UnixMs, p.Ballot.DrawDelayMs, p.Ballot.PayWithin()}
 }
 
 // AudienceNames maps each audience (who may buy during a sale phase) to its name in the HTTP API.
@@ -220,6 +236,7 @@ func newPhaseResponses(spec *eventspec.Spec, now time.Time) (phases []PhaseRespo
 			Open:        i == current && p.Opens.UnixMs <= now.UnixMilli(),
 			Audience:    AudienceNames[p.Audience],
 			WaitingRoom: p.WaitingRoom,
+			Ballot:      newBallotRulesResponse(p),
 		})
 	}
 	return phases

@@ -94,7 +94,9 @@ func (s *Service) personalEventView(p *server.PageRequest) page.EventView {
 	v.NoWaitlist = !s.mayJoinWaitlist(p, v.InQueue)
 	if h, ok := s.OpenHold(p); ok {
 		v.Hold = present.Hold(p, h)
-		ShowTimer(p, h, queue.Status{})
+		if v.Hold.PayByMs == 0 {
+			ShowTimer(p, h, queue.Status{})
+		}
 	}
 	return v
 }
@@ -120,6 +122,7 @@ func (s *Service) completeEventView(p *server.PageRequest, v page.EventView, fra
 	v.OtherDates = s.otherDates(p)
 	v.Draw = queuehttp.DrawFacts(p)
 	v.Phases = present.Phases(p)
+	v.Results = ballotResults(p, v.Sale)
 	v.Extras = present.Extras(p, nil)
 	return v
 }

@@ -33,6 +33,11 @@ func (s *Service) codeForm(p *server.PageRequest) error {
 }
 
 func (s *Service) seatsPage(p *server.PageRequest) error {
+	ballot := present.CurrentBallot(p.Event.Spec(), p.Now())
+	// Until the close, the map helps entrants to choose sections.
+	if ballot != nil && (ballot.Closed || !p.Event.Spec().HasSeats()) {
+		return p.Forward("/ballot")
+	}
 	if p.URL.Query().Has("section") && p.View.Event.Spec.Queue.Enabled {
 		// This is how the map is used without JavaScript. The page is shown even if the shard does not hear of it.
 		_, _, _ = s.cfg.Queue.ReportActivity(p.Request)
@@ -43,7 +48,11 @@ func (s *Service) seatsPage(p *server.PageRequest) error {
 	}
 	v := page.SeatsView{Request: seatRequest(p.Request), ReadOnly: p.View.Event.Spec.Queue.Enabled &&
 		session.State != holdfast.EntryAdmitted && session.State != holdfast.EntryOffered}
-	v.Nearest = nearestChoices(p)
+	if ballot != nil {
+		v.ReadOnly = true
+	} else {
+		v.Nearest = nearestChoices(p)
+	}
 	v.NoWaitlist = !s.mayJoinWaitlist(p, p.View.Event.Spec.Queue.Enabled && !v.ReadOnly)
 	h, held := s.OpenHold(p)
 	if !held {
@@ -76,12 +85,17 @@ func completeSeatsView(p *server.PageRequest, v page.SeatsView, held holdfast.Ho
 	v.PerHold = present.SeatsPerHold(p)
 	v.RemainingLimit = -1
 	v.Accessible = spec.Accessible.Allocation != holdfast.Public
-	v.AcceptsCode = len(spec.Allocations) > min(int(spec.Accessible.Allocation), 1) ||
-		slices.ContainsFunc(spec.Prices.Types, func(t eventspec.PriceType) bool { return t.NeedsCode && !t.Removed })
+	v.AcceptsCode = acceptsCode(spec)
 	if v.Event.NoSeats {
 		v.Kinds = ticketKinds(p, &v, held)
 	}
 	return v
+}
+
+// acceptsCode reports whether an access code can open seats or prices that are not for everyone.
+func acceptsCode(spec *eventspec.Spec) bool {
+	return len(spec.Allocations) > min(int(spec.Accessible.Allocation), 1) ||
+		slices.ContainsFunc(spec.Prices.Types, func(t eventspec.PriceType) bool { return t.NeedsCode && !t.Removed })
 }
 
 // seatRequest reads, from the query string, the initial values of the form that asks for the best available seats.

@@ -1,15 +1,19 @@
 // Package shop shows events and their seats, and reserves seats for buyers.
 //
 // event.go, stream.go, hold.go and pricetypes.go serve the JSON API. The files named *pages.go serve the same steps as
-// HTML. The waitlist, for buyers who got no seats, is in waitlist.go. Package checkouthttp continues with a hold.
+// HTML. The waitlist, for buyers who got no seats, is in waitlist.go, and a ballot is in the files named ballot*.go.
+// Package checkouthttp continues with a hold.
 package shop
 
 import (
+	"log/slog"
 	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
@@ -43,6 +47,7 @@ type Config struct {
 	Gate       *overload.Gate
 	Draining   func() bool     // reports whether the frontend is about to stop
 	Closed     <-chan struct{} // closed when the frontend closes; it ends the streams
+	Log        *slog.Logger
 	Now        func() time.Time
 }
 
@@ -53,7 +58,12 @@ type Service struct {
 	streamUsage   overload.NetworkUsage    // open streams of each client network
 	waitlistJoins *overload.NetworkBuckets // mail addresses that each client network adds to waitlists
 
+	ballotEntries   *overload.NetworkBuckets // new entries of each client network
+	entryChanges    *overload.Buckets[holdfast.BuyerID]
+	recordDownloads overload.NetworkUsage
+
 	programmeCache programmeCache
+	ballots        cache.Cache[ballotName, holdfast.Ballot]
 }
 
 // New returns a Service.
@@ -61,6 +71,8 @@ func New(cfg Config) *Service {
 	return &Service{
 		cfg:           cfg,
 		waitlistJoins: overload.NewNetworkShare(waitlistJoinsPerMinute/60.0, waitlistJoinsPerMinute, cfg.Frontends),
+		ballotEntries: overload.NewNetworkShare(ballotEntriesPerHour/3600.0, ballotEntriesPerHour, cfg.Frontends),
+		entryChanges:  overload.NewBuckets[holdfast.BuyerID](1/entryChangeInterval.Seconds(), entryChangesBurst),
 	}
 }
 

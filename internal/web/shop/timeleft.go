@@ -124,6 +124,10 @@ func (s *Service) redirectWithoutSession(p *server.PageRequest, err error) error
 
 // WriteExpired tells the visitor that their time has run out, and how to go on.
 func (s *Service) WriteExpired(p *server.PageRequest, status queue.Status, hadSeats bool) error {
+	if present.CurrentBallot(p.Event.Spec(), p.Now()) != nil { // there are no seats to choose again
+		p.SetNotice(page.NoticeInfo, p.Locale.Text("You have no reserved seats. Your reservation may have run out."))
+		return p.Redirect("/ballot")
+	}
 	v := page.ExpiredView{Frame: p.Frame, Event: present.EventHead(p), HadSeats: hadSeats,
 		MustQueue: p.View.Event.Spec.Queue.Enabled && status.State != holdfast.EntryAdmitted}
 	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Expired(w, v) })

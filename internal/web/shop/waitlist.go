@@ -77,6 +77,9 @@ func (s *Service) joinWaitlist(r *server.Request) error {
 
 func (s *Service) addToWaitlist(r *server.Request, entry *queuehttp.Entry,
 	body JoinWaitlistRequest) (response WaitlistResponse, err error) {
+	if present.CurrentBallot(r.Event.Spec(), r.Now()) != nil { // the shard would say so only after the mail
+		return response, &holdfast.Refusal{Outcome: holdfast.BallotOnly}
+	}
 	hasToken := entry.TokenText != ""
 	if hasToken {
 		if err := s.cfg.Queue.VerifyToken(r, entry); err != nil {
@@ -260,6 +263,9 @@ func (s *Service) waitlistPage(p *server.PageRequest) error {
 				}
 			}
 		}
+	}
+	if v.Sale.Ballot != nil && v.Offer == nil {
+		return p.Forward("/ballot")
 	}
 	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Waitlist(w, v) })
 }

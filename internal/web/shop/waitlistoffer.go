@@ -4,6 +4,8 @@ import (
 	"io"
 	"net/http"
 
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/present"
@@ -11,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// This file serves the link in a mail that offers seats to a visitor on the waitlist.
+// This file serves the link in a mail that offers seats to a visitor on the waitlist, or to the entrant of a ballot.
 
 // offerPage serves the link in a waitlist offer email. It shows a confirmation button instead of accepting the offer at
 // once, because mail scanners open links automatically.
@@ -36,13 +38,25 @@ func (s *Service) offerForm(p *server.PageRequest) error {
 	if !valid {
 		return apierror.NotFound("offer")
 	}
-	ref, err := s.HoldRef(p.Request, id)
-	if err != nil {
-		return p.RedirectError(err, "/queue")
+	_, err := s.claimOffer(p.Request, id)
+	if status, _ := server.HTTPError(err); status == http.StatusUnauthorized {
+		return p.RedirectError(err, "/queue") // it offers to sign in
 	}
-	if err := queue.ClaimOffer(p.Context(), s.cfg.Client, ref); err != nil {
+	if err != nil {
 		return p.RedirectError(err, "/waitlist")
 	}
-	p.SetCookie(CookieHold, ref.Hold.String(), server.VisitorLife)
 	return p.Redirect("/waitlist")
+}
+
+// claimOffer makes the visitor the buyer of a mailed offer of the request's event.
+func (s *Service) claimOffer(r *server.Request, offer holdfast.HoldID) (client.HoldRef, error) {
+	ref, err := s.HoldRef(r, offer)
+	if err != nil {
+		return ref, err
+	}
+	if err := queue.ClaimOffer(r.Context(), s.cfg.Client, ref); err != nil {
+		return ref, err
+	}
+	r.SetCookie(CookieHold, offer.String(), server.VisitorLife)
+	return ref, nil
 }

@@ -74,6 +74,23 @@ func (s *Service) QueueKey(r *server.Request) (holdfast.QueueKey, error) {
 	return AnonymousKey(v, event.Room().Ref.ID, event.FirstDate()), nil
 }
 
+// EntrantKey returns the key of the visitor's entry in a ballot. Browsers cost nothing, so an event that requires no
+// identity asks for a confirmed mail address here. For any other event, it is the key of the visitor's account as a buyer.
+func (s *Service) EntrantKey(r *server.Request) (holdfast.QueueKey, error) {
+	account := r.Visitor.Account
+	spec := r.Event.Spec()
+	switch kind := spec.Queue.Identity; {
+	case kind == eventspec.Anonymous && account.Kind != eventspec.ByLink:
+		return holdfast.QueueKey{}, errEntrantUnknown
+	case kind != eventspec.Anonymous && !account.IsGoodFor(spec):
+		return holdfast.QueueKey{}, errIdentityRequired(kind)
+	}
+	return s.AccountKey(account, r.Event.FirstDate()), nil
+}
+
+var errEntrantUnknown = apierror.New(http.StatusUnauthorized, "identity_required",
+	"a ballot's entry belongs to a confirmed mail address; request a link by mail first").WithSubcode("entrant_unknown")
+
 // AccountKey returns the key that identifies a signed-in visitor in an event's queue.
 func (s *Service) AccountKey(a server.Account, event holdfast.EventID) holdfast.QueueKey {
 	h := hmac.New(sha256.New, s.cfg.Secret.OldestKey(clustersecret.ForAccounts, event))

@@ -220,7 +220,8 @@ async function reserve(wanted, changed) {
     () => inTurn(() => reserve(alternatives, alternatives))); // they replace the whole choice
 }
 
-const readOnly = 'readonly' in root.dataset, notYet = () => say(t('You can choose seats when it\'s your turn.'));
+const readOnly = 'readonly' in root.dataset;
+const notYet = () => say(root.dataset.readonly ? t('These seats are given out by ballot.') : t('You can choose seats when it\'s your turn.'));
 
 function press(u) {
   if (readOnly) return notYet();
