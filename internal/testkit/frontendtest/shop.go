@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
@@ -42,6 +43,8 @@ type Shop struct {
 	Event    holdfast.EventRef
 	Provider *sandbox.Server
 	Secrets  *clustersecret.Secrets
+	// Mailbox has the mails that the frontends send. Only a shop with a ballot sends any.
+	Mailbox mail.Mailbox
 
 	tb        testing.TB
 	cluster   *testcluster.Cluster
@@ -86,6 +89,9 @@ func New(tb testing.TB, proxy string, spec eventspec.Spec, options ...func(*chec
 		Now:      s.Now,
 		Persons:  person.NewVault(person.RandomMasterKeys(), person.StoreOf(s.client)),
 		Payments: s.payments(options),
+	}
+	if spec.BallotPhaseAt(0) >= 0 {
+		cfg.Mail = &s.Mailbox
 	}
 	if proxy == "" {
 		s.URL = "http://" + s.serve(cfg)

@@ -72,12 +72,14 @@ func everybody(e expected) access { return access{stranger: e, other: e, signedI
 
 // Routes that the test calls as the legitimate owners, to set up their holds and orders.
 const (
-	joinWaitlist   = "POST /api/v1/events/{event}/waitlist"
-	holdSeats      = "POST /api/v1/events/{event}/holds"
-	beginPayment   = "POST /api/v1/holds/{hold}/checkout"
-	confirmPayment = "POST /api/v1/holds/{hold}/confirm"
-	listTickets    = "GET /api/v1/orders/{order}/tickets"
-	pageWithForm   = "/find"
+	joinWaitlist    = "POST /api/v1/events/{event}/waitlist"
+	holdSeats       = "POST /api/v1/events/{event}/holds"
+	beginPayment    = "POST /api/v1/holds/{hold}/checkout"
+	confirmPayment  = "POST /api/v1/holds/{hold}/confirm"
+	listTickets     = "GET /api/v1/orders/{order}/tickets"
+	enterBallot     = "PUT /api/v1/events/{event}/ballot/entry"
+	takeBallotOffer = "POST /api/v1/events/{event}/ballot/offer"
+	pageWithForm    = "/find"
 )
 
 var (
@@ -144,6 +146,17 @@ var accessTable = map[string]access{
 		body:     shop.JoinWaitlistRequest{Count: 2},
 	},
 	"DELETE /api/v1/events/{event}/waitlist": {stranger: refused(401), other: own(204), signedIn: refused(401)},
+
+	// This event has no ballot. TestBallotEntriesArePrivate has one.
+	"GET /api/v1/events/{event}/ballot":        everybody(refused(404)),
+	"GET /api/v1/events/{event}/ballot/record": everybody(refused(404)),
+	"GET /api/v1/events/{event}/ballot/entry":  everybody(refused(404)),
+	enterBallot: everybody(refused(404)),
+	"DELETE /api/v1/events/{event}/ballot/entry": everybody(refused(404)),
+	takeBallotOffer:                      everybody(refused(404)),
+	"GET /e/{event}/ballot":              everybody(refused(404)),
+	"GET /e/{event}/ballot/receipt.json": everybody(refused(404)),
+	"POST /e/{event}/ballot":             {stranger: refused(403), other: refused(404), signedIn: refused(404), form: twoBest},
 
 	holdSeats: {
 		stranger: refused(401),

@@ -25,16 +25,18 @@ import (
 // storedRoutes has the Cache-Control of the routes whose successful responses a cache may store. Every other response
 // must be no-store. The files in deploy/proxies and the table in docs/operating/proxies.md list these routes too.
 var storedRoutes = map[string]string{
-	"GET /api/v1/openapi.json":         "public, max-age=300",
-	"GET /api/v1/keys":                 "public, max-age=60",
-	"GET /api/v1/events/{event}/map":   "public, max-age=30",
-	"GET /api/v1/events/{event}/seats": httpcache.ForOneSecond,
-	"GET /api/v1/events/{event}/queue": httpcache.ForOneSecond,
-	"GET /api/v1/events/{event}/draw":  httpcache.ForOneSecond,
-	"GET /e/{event}/queue/shared":      httpcache.ForOneSecond,
-	"GET /e/{event}":                   httpcache.ForOneSecond, // only for newcomers in a rush
-	"GET /e/{event}/picture":           httpcache.Forever,
-	"GET /static/{file}":               httpcache.Forever,
+	"GET /api/v1/openapi.json":                 "public, max-age=300",
+	"GET /api/v1/keys":                         "public, max-age=60",
+	"GET /api/v1/events/{event}/map":           "public, max-age=30",
+	"GET /api/v1/events/{event}/seats":         httpcache.ForOneSecond,
+	"GET /api/v1/events/{event}/queue":         httpcache.ForOneSecond,
+	"GET /api/v1/events/{event}/draw":          httpcache.ForOneSecond,
+	"GET /api/v1/events/{event}/ballot":        httpcache.ForOneSecond,
+	"GET /api/v1/events/{event}/ballot/record": "public, max-age=10", // for ever with the digest of a decided ballot
+	"GET /e/{event}/queue/shared":              httpcache.ForOneSecond,
+	"GET /e/{event}":                           httpcache.ForOneSecond, // only for newcomers in a rush
+	"GET /e/{event}/picture":                   httpcache.Forever,
+	"GET /static/{file}":                       httpcache.Forever,
 }
 
 // cacheAudit requests every route, and checks what a cache would do with the responses.
@@ -124,7 +126,8 @@ func (c *cacheAudit) checkHeaders(what, pattern string, a answer) {
 	}
 }
 
-// TestCacheHeadersOfEveryRoute follows a sale with two phases, each with its own waiting room and draw.
+// TestCacheHeadersOfEveryRoute follows a sale with two phases, each with its own waiting room and draw, and then a
+// ballot.
 func TestCacheHeadersOfEveryRoute(t *testing.T) {
 	soak.Parallel(t)
 	g := newEmptyCluster(t, testcluster.Config{})
@@ -204,6 +207,13 @@ func TestCacheHeadersOfEveryRoute(t *testing.T) {
 	})
 	s.draining.Store(true)
 	c.check("over the limit, and stopping", s)
+
+	g.event = g.load(withBallot(hallSpec("lottery"), g.cluster.Wall()))
+	c.placeholders["{event}"] = "lottery"
+	g.addEntry(1, holdfast.BallotWish{Count: 2})
+	g.cluster.SetWall(g.cluster.Wall().Add(ballotOpenFor))
+	g.awaitBallot(holdfast.BallotSealed)
+	c.check("a sealed ballot", c.frontend())
 
 	for pattern := range storedRoutes {
 		if !c.stored[pattern] {

@@ -32,6 +32,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/seatwish"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
@@ -72,7 +73,7 @@ func TestFuzzedShopHaltsNoShard(t *testing.T) {
 		}
 	}
 	t.Log("what succeeded, and how often:", done)
-	for _, what := range []string{holdSeats, beginPayment, "order", "repeat", "edit"} {
+	for _, what := range []string{holdSeats, enterBallot, beginPayment, "order", "repeat", "edit"} {
 		if done[what] == 0 {
 			t.Errorf("the fuzzer is too weak: no %s succeeded", what)
 		}
@@ -147,7 +148,7 @@ func newShopFuzzer(t *testing.T, seed uint64, done map[string]int) *shopFuzzer {
 				c.Persons = vault
 			}))
 	}
-	for sort := range 4 {
+	for sort := range 5 {
 		e := f.newEvent(sort)
 		f.events = append(f.events, &e)
 		for range 4 {
@@ -157,9 +158,9 @@ func newShopFuzzer(t *testing.T, seed uint64, done map[string]int) *shopFuzzer {
 	return f
 }
 
-// newEvent puts an event of one of four sorts on sale.
+// newEvent puts an event of one of five sorts on sale.
 func (f *shopFuzzer) newEvent(sort int) fuzzedEvent {
-	spec := []eventspec.Spec{pricedSpec(), pricedSpec(), dinnerSpec(), floorSpec(6)}[sort]
+	spec := []eventspec.Spec{pricedSpec(), pricedSpec(), dinnerSpec(), floorSpec(6), pricedSpec()}[sort]
 	if sort == 2 {
 		spec.Sections[0].Rows[0].Seats = 12
 	}
@@ -174,6 +175,12 @@ func (f *shopFuzzer) newEvent(sort int) fuzzedEvent {
 	if sort == 3 && f.oneIn(2) {
 		spec.PaymentRules = eventspec.PaymentRules{}
 		spec.Tiers[0].PriceMinor = 0
+	}
+	if sort == 4 {
+		spec.Queue.Enabled = false
+		spec = withBallot(spec, f.g.cluster.Wall())
+		spec.Phases[0].Ballot = eventspec.BallotRules{PayWithinMs: 60_000}
+		spec.Phases[0].Ballot.Closes.UnixMs = f.g.cluster.Wall().Add(40 * time.Second).UnixMilli()
 	}
 	f.g.event = f.g.load(spec)
 	f.g.putCode("SESAME", holdfast.CodeTerms{Allocation: holdfast.AllocationIndex(len(spec.Allocations))})
@@ -248,6 +255,11 @@ func (f *shopFuzzer) buy(v *fuzzedVisitor) {
 		return f.send(r)
 	}
 	switch {
+	case v.hold == "" && v.event.spec.BallotPhaseAt(0) >= 0:
+		v.signInByMail(f.frontends[0], fmt.Sprintf("entrant%d@example.org", slices.Index(f.visitors, v)))
+		call(enterBallot, shop.EnterBallotRequest{Wish: seatwish.Wish{Count: 1 + f.IntN(4)}})
+		f.submit(v.event, &command.DrawBallot{Secret: holdfast.QueueSecret{1}})
+		v.hold = call(takeBallotOffer, nil).hold().ID
 	case v.hold == "":
 		if v.event.spec.Queue.Enabled {
 			call("POST /api/v1/events/{event}/queue", queuehttp.JoinQueueRequest{})

@@ -172,6 +172,63 @@ paths:
       responses:
         "204": {description: The visitor is not on the waitlist}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/events/{event}/ballot:
+    parameters: [{$ref: "#/components/parameters/event"}, {$ref: "#/components/parameters/ballot"}]
+    get:
+      operationId: getBallot
+      summary: The public state of a ballot
+      security: []
+      responses:
+        "200": {description: The ballot, content: {application/json: {schema: {$ref: "#/components/schemas/Ballot"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/events/{event}/ballot/record:
+    parameters: [{$ref: "#/components/parameters/event"}, {$ref: "#/components/parameters/ballot"}]
+    get:
+      operationId: getBallotRecord
+      summary: The public record of a ballot, from which anyone can compute every winner's seats again
+      description: >-
+        JSON Lines, about 100 bytes for each entry: see docs/reference/ballot-record.md. It exists from the seal on, and gets the draw
+        and the awards when the ballot is decided. If the download fails halfway, the connection is cut.
+      security: []
+      parameters:
+        - {name: digest, in: query, description: "in hex; 404 unless the record has it. Caches keep a decided record with it for ever", schema: {type: string}}
+      responses:
+        "200": {description: The record, content: {application/jsonl: {}}}
+        "304": {description: The record is the one in If-None-Match}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/events/{event}/ballot/entry:
+    parameters: [{$ref: "#/components/parameters/event"}, {$ref: "#/components/parameters/ballot"}]
+    get:
+      operationId: getBallotEntry
+      summary: The signed-in visitor's entry, with its result
+      description: An entrant is identified by the cookies of their sign-in. If the event requires none, they confirm a mail address.
+      responses:
+        "200": {description: The entry, content: {application/json: {schema: {$ref: "#/components/schemas/BallotEntry"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+    put:
+      operationId: putBallotEntry
+      summary: Enter the ballot, or replace the entry's wish
+      description: Repeating it changes nothing, so it needs no Idempotency-Key, and ignores one.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/EnterBallot"}}}}
+      responses:
+        "200": {description: The entry, content: {application/json: {schema: {$ref: "#/components/schemas/BallotEntry"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: deleteBallotEntry
+      summary: Withdraw the entry
+      description: After the close it stays in the record, and cannot be made again. Seats that it was offered stay held.
+      responses:
+        "204": {description: The visitor has no entry that can get an offer}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/events/{event}/ballot/offer:
+    parameters: [{$ref: "#/components/parameters/event"}, {$ref: "#/components/parameters/ballot"}]
+    post:
+      operationId: postBallotOffer
+      summary: Take the seats that the entry was offered; they become the visitor's hold
+      description: The hold may be on another date of the show. Pay for it or release it like any other. The request can be repeated.
+      responses:
+        "200": {description: The hold, content: {application/json: {schema: {$ref: "#/components/schemas/Hold"}}}}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/events/{event}/holds:
     parameters:
       - {$ref: "#/components/parameters/event"}
@@ -441,6 +498,7 @@ components:
       description: '"Visitor SECRET" or "Queue TOKEN". Browsers send cookies instead.'
   parameters:
     event: {name: event, in: path, required: true, description: an event's name or number, schema: {type: string}}
+    ballot: {name: phase, in: query, description: "the name of the ballot's phase; by default the current or next phase, or else the last ballot", schema: {type: string}}
     hold: {name: hold, in: path, required: true, description: "a hold's id, as hold_ and 32 hex digits", schema: {type: string}}
     order: {name: order, in: path, required: true, description: "an order's id, as ord_ and 32 hex digits. Below `tickets` and for `verification`, a friend who holds a ticket gives that ticket's id and their own token instead", schema: {type: string}}
     number: {name: number, in: path, required: true, description: "a ticket's number in its order, from 1", schema: {type: integer}}
@@ -708,6 +766,7 @@ components:
         open: {type: boolean}
         audience: {type: string, description: 'Who may buy: codes are access codes, invited are mail addresses.', enum: [everyone, codes, invited]}
         waiting_room: {type: boolean}
+        ballot: {$ref: '#/components/schemas/BallotRules', description: 'Set if the phase is a ballot: visitors then enter it, and cannot hold seats.'}
       additionalProperties: false
       type: object
       required: [name, opens_ms, open, audience, waiting_room]
@@ -858,6 +917,65 @@ components:
       additionalProperties: false
       type: object
       required: [joined, rank]
+    BallotRules:
+      properties:
+        closes_ms: {type: integer, description: entries are taken from the phase's opening until then}
+        draw_delay_ms: {type: integer, description: the least time between the record's digest and the draw}
+        pay_within_ms: {type: integer, description: 'the time that a winner has, from their mail on'}
+      additionalProperties: false
+      type: object
+      required: [closes_ms, draw_delay_ms, pay_within_ms]
+      description: BallotRules has the times of a phase's ballot.
+    Ballot:
+      properties:
+        phase: {type: string}
+        state: {type: string, enum: [upcoming, open, closed, sealed, drawing, decided, abandoned]}
+        ended: {type: boolean, description: no entry can get seats any more}
+        dates: {items: {type: string}, type: array, description: 'the names of the events that share it, by their start'}
+        opens_ms: {type: integer}
+        closes_ms: {type: integer}
+        entries: {type: integer}
+        digest: {type: string, description: 'The SHA-256 of the record up to its seal, in hex. It is absent until the ballot is sealed, and without entries.'}
+        draw_ms: {type: integer, description: when the draw becomes possible}
+        round: {type: integer, description: of the beacon}
+        decided_ms: {type: integer}
+        winners: {type: integer}
+        seats: {type: integer, description: the winners' tickets}
+        waiting: {type: integer, description: entries that may still get an offer}
+        server_time_ms: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [phase, state, ended, dates, opens_ms, closes_ms, entries, winners, seats, waiting, server_time_ms]
+      description: Ballot is the public state of a ballot.
+    EnterBallot:
+      properties:
+        wish: {$ref: '#/components/schemas/Wish'}
+        code: {type: string, description: access code; a change needs it again}
+        mail: {type: string, description: The address for the result. It is used only for a new entry of an account that has no confirmed address.}
+      additionalProperties: false
+      type: object
+      required: [wish]
+      description: EnterBallot enters a ballot, or replaces the wish and the code of the visitor's entry.
+    BallotEntry:
+      properties:
+        state: {type: string, enum: [entered, waiting, offered, bought, missed, withdrawn]}
+        wish: {$ref: '#/components/schemas/Wish', description: With the numbers that the sections have in the event that is asked. It omits sections that this event lacks.}
+        receipt: {type: string, description: 'One line of JSON, with which `holdfast ballot verify` finds the entry in the record.'}
+        position: {type: integer, description: 'in the order of the draw, from 1'}
+        offer:
+          properties:
+            event: {type: string, description: the name of the date}
+            won: {type: boolean, description: 'the seats are those of the draw, and not returned ones'}
+            deadline_ms: {type: integer, description: while the entry's state is offered}
+          additionalProperties: false
+          type: object
+          required: [event, won]
+          description: absent until seats were offered
+        ballot: {$ref: '#/components/schemas/Ballot'}
+      additionalProperties: false
+      type: object
+      required: [state, wish, receipt, ballot]
+      description: BallotEntry is the visitor's entry in a ballot.
     PriceTypes:
       properties:
         seats:
@@ -918,7 +1036,7 @@ components:
           type: array
           description: Places in sections without numbered seats, all or none, instead of the fields above.
         dates: {items: {type: string}, type: array, description: 'At most 7 names of the show''s dates, in order of preference; none means the event that is asked.'}
-        or_any_date: {type: boolean, description: 'if none of them has the tickets, take another date of the waiting room'}
+        or_any_date: {type: boolean, description: 'if none of them has the tickets, take another date of the waiting room or ballot'}
       additionalProperties: false
       type: object
       description: Wish asks for the best tickets, seats or standing places, that meet all its conditions.

@@ -64,6 +64,9 @@ var bodies = []namedBody{
 	{"TierStock", queue.TierStock{}}, {"QueueEntry", queuehttp.EntryResponse{}}, {"JoinWaitlist", shop.JoinWaitlistRequest{}},
 	{"WaitlistEntry", shop.WaitlistResponse{}},
 
+	{"BallotRules", shop.BallotRulesResponse{}}, {"Ballot", shop.BallotResponse{}}, {"EnterBallot", shop.EnterBallotRequest{}},
+	{"BallotEntry", shop.BallotEntryResponse{}},
+
 	{"PriceTypes", shop.PriceTypesRequest{}}, {"SeatSelection", shop.CreateHoldRequest{}}, {"Wish", seatwish.Wish{}},
 	{"Seat", present.SeatResponse{}}, {"TicketSeat", organizer.TicketSeat{}}, {"Ticket", organizer.Ticket{}},
 	{"Amounts", organizer.Amounts{}},
@@ -80,20 +83,22 @@ var bodies = []namedBody{
 // enums has the values of each enumeration. A field whose Go type has one of these names needs no tag.
 func enums(t *testing.T) map[string][]string {
 	return map[string][]string{
-		"SaleState":       namesOf[holdfast.SaleState](),
-		"QueueState":      namesOf[holdfast.QueueState](),
-		"QueueEntryState": namesOf[holdfast.QueueEntryState](),
-		"HoldState":       namesOf[holdfast.HoldState](),
-		"OrderState":      namesOf[holdfast.OrderState](),
-		"TicketStatus":    namesOf[holdfast.TicketStatus](),
-		"UserRole":        namesOf[holdfast.UserRole](),
-		"QuestionKind":    namesOf[eventspec.QuestionKind](),
-		"Screen":          namesOf[page.Screen](),
-		"Identity":        namesIn(signin.IdentityNames),
-		"Audience":        namesIn(shop.AudienceNames),
-		"Challenge":       namesIn(queue.ChallengeNames),
-		"Availability":    constantsOf[queue.Availability](t),
-		"WaitReason":      constantsOf[queue.WaitReason](t),
+		"SaleState":        namesOf[holdfast.SaleState](),
+		"QueueState":       namesOf[holdfast.QueueState](),
+		"QueueEntryState":  namesOf[holdfast.QueueEntryState](),
+		"BallotState":      namesOf[holdfast.BallotState](),
+		"BallotEntryState": namesOf[holdfast.BallotEntryState](),
+		"HoldState":        namesOf[holdfast.HoldState](),
+		"OrderState":       namesOf[holdfast.OrderState](),
+		"TicketStatus":     namesOf[holdfast.TicketStatus](),
+		"UserRole":         namesOf[holdfast.UserRole](),
+		"QuestionKind":     namesOf[eventspec.QuestionKind](),
+		"Screen":           namesOf[page.Screen](),
+		"Identity":         namesIn(signin.IdentityNames),
+		"Audience":         namesIn(shop.AudienceNames),
+		"Challenge":        namesIn(queue.ChallengeNames),
+		"Availability":     constantsOf[queue.Availability](t),
+		"WaitReason":       constantsOf[queue.WaitReason](t),
 	}
 }
 

@@ -2245,7 +2245,7 @@ components:
                         type: array
                         description: Places in sections without numbered seats, all or none, instead of the fields above.
                       dates: {items: {type: string}, type: array, description: 'At most 7 names of the show''s dates, in order of preference; none means the event that is asked.'}
-                      or_any_date: {type: boolean, description: 'if none of them has the tickets, take another date of the waiting room'}
+                      or_any_date: {type: boolean, description: 'if none of them has the tickets, take another date of the waiting room or ballot'}
                     additionalProperties: false
                     type: object
                     description: send it to hold these tickets

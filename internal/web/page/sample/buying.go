@@ -179,6 +179,11 @@ func buying() []State {
 			v.State = page.CheckoutClosing
 			v.Timer = nil
 		}),
+		checkout("ballot", func(v *page.CheckoutView) {
+			v.ByBallot = true
+			v.Timer = nil
+			v.Hold.PayByMs = instant
+		}),
 		checkout("last-minute", func(v *page.CheckoutView) {
 			v.Timer.RemainingMs = 58_000
 			v.Timer.Form = "pay"

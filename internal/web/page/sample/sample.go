@@ -26,7 +26,7 @@ const (
 
 // All returns all sample pages, in the order in which a buyer would see them.
 func All() []State {
-	return slices.Concat(shop(), shows(), waitingRoom(), buying(), orders(), transfers(), otherPages())
+	return slices.Concat(shop(), shows(), waitingRoom(), ballots(), buying(), orders(), transfers(), otherPages())
 }
 
 // state returns a named sample page, which is rendered by passing v to the given method of page.Pages.
@@ -284,6 +284,14 @@ func shop() []State {
 				{Name: "General sale", OpensMs: instant + 259_200_000, Zone: Head().Zone},
 			}
 		}),
+		event("ballot", func(v *page.EventView) {
+			v.Sale.Ballot = openBallot()
+			v.Phases = []page.Phase{{Name: "Fan ballot", Open: true, Ballot: openBallot()}, {Name: "General sale", OpensMs: instant}}
+			for i := range v.Tiers {
+				v.Tiers[i].ByBallot = true
+			}
+		}),
+		event("after-ballot", func(v *page.EventView) { v.Results = []page.Link{{Text: "Fan ballot", URL: "/e/moonlight/ballot"}} }),
 		event("closed", func(v *page.EventView) { v.Sale.State = holdfast.SaleClosed }),
 	}
 }

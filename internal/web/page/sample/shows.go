@@ -28,6 +28,12 @@ func shows() []State {
 			v.Admitted = true
 			v.WishUnmet = true
 		}),
+		show("ballot", func(v *page.ShowView) {
+			v.RoomDates = nil
+			for i := range v.Dates {
+				v.Dates[i].Sale.Ballot = openBallot()
+			}
+		}),
 		show("held", func(v *page.ShowView) {
 			v.Admitted = true
 			v.Held = &v.Dates[1].EventHead

@@ -1,0 +1,146 @@
+package browser
+
+import (
+	"regexp"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/testkit/frontendtest"
+)
+
+// ballotShop sells the test event by a ballot, which closes when the test says so.
+type ballotShop struct {
+	*frontendtest.Shop
+	t      *testing.T
+	closes time.Time
+}
+
+func newBallotShop(t *testing.T, change func(*eventspec.Spec)) *ballotShop {
+	s := &ballotShop{t: t, closes: time.Now().Add(6 * time.Hour)}
+	s.Shop = testShop(t, func(spec *eventspec.Spec) {
+		spec.Queue.Enabled = false
+		spec.Phases = []eventspec.Phase{{Name: "Fan ballot"}}
+		spec.Phases[0].Opens.UnixMs = time.Now().UnixMilli()
+		spec.Phases[0].Ballot.Closes.UnixMs = s.closes.UnixMilli()
+		spec.Phases[0].Ballot.DrawDelayMs = 1000
+		change(spec)
+	})
+	s.SetTime(time.Now())
+	return s
+}
+
+func (s *ballotShop) closeEntries() { s.SetTime(s.closes) }
+
+// draw sends the draw until the ballot is ready for it.
+func (s *ballotShop) draw() {
+	s.t.Helper()
+	s.SetTime(s.closes.Add(time.Minute))
+	for end := time.Now().Add(*stepTimeout); ; time.Sleep(50 * time.Millisecond) {
+		err := conn.Of(s.Client()).Send(s.t.Context(), s.Event, &command.DrawBallot{Secret: holdfast.QueueSecret{1}})
+		if err == nil {
+			return
+		}
+		if time.Now().After(end) {
+			s.t.Fatal(err)
+		}
+	}
+}
+
+var signInLink = regexp.MustCompile(`/signin/link\S+`)
+
+// enter takes a new visitor from the event's page to an entry for two tickets.
+func (s *ballotShop) enter(address string) *tab {
+	s.t.Helper()
+	v := visit(s.t, s.URL, phone)
+	v.open("/e/" + eventName)
+	v.check("ballot-1-event")
+	v.do("go to the ballot", click(`.action a[href$="/ballot"]`), whenShown("#sign-in"))
+	v.check("ballot-2-address")
+	v.do("ask for the link", chromedp.SendKeys(chromedp.CSS("#link-mail"), address), click("#sign-in button"), whenShown(".notice"))
+	for _, mail := range s.Mailbox.Messages() {
+		if mail.To.Mail == address {
+			v.open(signInLink.FindString(mail.Text))
+		}
+	}
+	v.do("the form is there", whenShown("#enter"))
+	v.check("ballot-3-wish")
+	v.do("enter", click("#enter button"))
+	v.untilBallot("entered")
+	v.check("ballot-4-entered")
+	v.wellBehaved()
+	return v
+}
+
+func (v *tab) untilBallot(screen string) {
+	v.t.Helper()
+	v.until("the ballot's page says "+screen, `document.querySelector('#ballot')?.dataset.screen === '`+screen+`'`)
+}
+
+func TestBallotEnterWinAndPay(t *testing.T) {
+	s := newBallotShop(t, func(spec *eventspec.Spec) { spec.AddExtra("Parking", 800, 3, 2) })
+	v := s.enter("ada@example.org")
+	v.open("/e/" + eventName + "/seats")
+	v.check("ballot-seat-map")
+	v.do("return to the ballot", click(`#best a[href$="/ballot"]`), whenShown("#change"))
+	v.do("ask for three", click("#change summary"), click(`#enter [name=count][value="3"]`), click("#enter button"))
+	v.untilText("the wish is changed", "main", "3 tickets")
+
+	s.closeEntries()
+	v.openUntil("/e/"+eventName+"/ballot", "the digest", `document.querySelector('#digest')`)
+	v.untilBallot("drawing")
+	v.check("ballot-5-sealed")
+	v.wellBehaved()
+	s.draw()
+	v.untilBallot("offered") // without a tap
+	v.check("ballot-6-won")
+
+	v.do("go to the checkout", click("#ballot button.main"), whenShown("#pay"))
+	v.untilText("the deadline", "main", "Reserved for you until")
+	v.check("ballot-7-checkout")
+	v.eval("add parking", `{ const e = document.querySelector('.extras select'); e.value = 1; e.dispatchEvent(new Event('change', { bubbles: true })) }`)
+	v.untilText("the total has it", "#pay-total", "275.00")
+	v.payWith("pm_card_visa", "ada@example.org")
+	v.orderShown()
+	v.open("/e/" + eventName + "/ballot")
+	v.untilBallot("bought")
+	v.check("ballot-8-bought")
+	v.wellBehaved()
+}
+
+func TestBallotLoseAndGetReturnedSeats(t *testing.T) {
+	s := newBallotShop(t, func(spec *eventspec.Spec) {
+		spec.Sections = spec.Sections[:1]
+		spec.Sections[0].Rows = []eventspec.Row{{Label: "A", First: 1, Seats: 2}}
+		spec.Tiers = spec.Tiers[:1]
+	})
+	winner := s.enter("ada@example.org")
+	loser := s.enter("ben@example.org")
+	s.closeEntries()
+	s.draw()
+	for _, v := range []*tab{winner, loser} {
+		v.openUntil("/e/"+eventName+"/ballot", "the result", `document.querySelector('#ballot').dataset.screen !== 'drawing'`)
+	}
+	if eval[bool](winner, `document.querySelector('#ballot').dataset.screen === 'waiting'`) {
+		winner, loser = loser, winner
+	}
+	loser.untilText("the position", "#ballot", "position 2 of 2")
+	loser.check("ballot-lost")
+
+	winner.do("give the tickets up", click("#give-up summary"), click("#give-up button"))
+	winner.untilBallot("missed")
+	winner.check("ballot-missed")
+
+	loser.openUntil("/e/"+eventName+"/ballot", "the offer", `document.querySelector('#ballot').dataset.screen === 'offered'`)
+	loser.untilText("they are returned seats", "h1", "have become available")
+	loser.check("ballot-returned-seats")
+	loser.do("go to the checkout", click("#ballot button.main"))
+	loser.payWith("pm_card_visa", "ben@example.org")
+	loser.orderShown()
+	loser.wellBehaved()
+}
