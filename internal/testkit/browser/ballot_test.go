@@ -8,27 +8,25 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/protocol/command"
-	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/frontendtest"
 )
 
 // ballotShop sells the test event by a ballot, which closes when the test says so.
 type ballotShop struct {
 	*frontendtest.Shop
-	t      *testing.T
-	closes time.Time
+	t         *testing.T
+	closes    time.Time
+	addresses map[*tab]string
 }
 
 func newBallotShop(t *testing.T, change func(*eventspec.Spec)) *ballotShop {
-	s := &ballotShop{t: t, closes: time.Now().Add(6 * time.Hour)}
+	s := &ballotShop{t: t, closes: time.Now().Add(6 * time.Hour), addresses: map[*tab]string{}}
 	s.Shop = testShop(t, func(spec *eventspec.Spec) {
 		spec.Queue.Enabled = false
 		spec.Phases = []eventspec.Phase{{Name: "Fan ballot"}}
 		spec.Phases[0].Opens.UnixMs = time.Now().UnixMilli()
 		spec.Phases[0].Ballot.Closes.UnixMs = s.closes.UnixMilli()
-		spec.Phases[0].Ballot.DrawDelayMs = 1000
+		spec.Phases[0].Ballot.DrawDelayMs = 5000
 		change(spec)
 	})
 	s.SetTime(time.Now())
@@ -37,37 +35,35 @@ func newBallotShop(t *testing.T, change func(*eventspec.Spec)) *ballotShop {
 
 func (s *ballotShop) closeEntries() { s.SetTime(s.closes) }
 
-// draw sends the draw until the ballot is ready for it.
-func (s *ballotShop) draw() {
+// draw lets the time of the draw come. The frontend then sends it.
+func (s *ballotShop) draw() { s.SetTime(s.closes.Add(time.Minute)) }
+
+// openMail waits for a mail to the visitor with a link that matches a pattern, and opens that.
+func (s *ballotShop) openMail(v *tab, pattern string) {
 	s.t.Helper()
-	s.SetTime(s.closes.Add(time.Minute))
-	for end := time.Now().Add(*stepTimeout); ; time.Sleep(50 * time.Millisecond) {
-		err := conn.Of(s.Client()).Send(s.t.Context(), s.Event, &command.DrawBallot{Secret: holdfast.QueueSecret{1}})
-		if err == nil {
-			return
-		}
-		if time.Now().After(end) {
-			s.t.Fatal(err)
+	link := regexp.MustCompile(pattern)
+	for end := time.Now().Add(*stepTimeout); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+		for _, mail := range s.Mailbox.Messages() {
+			if mail.To.Mail == s.addresses[v] && link.MatchString(mail.Text) {
+				v.open(link.FindString(mail.Text))
+				return
+			}
 		}
 	}
+	s.t.Fatalf("no mail to %s has a link like %s", s.addresses[v], pattern)
 }
-
-var signInLink = regexp.MustCompile(`/signin/link\S+`)
 
 // enter takes a new visitor from the event's page to an entry for two tickets.
 func (s *ballotShop) enter(address string) *tab {
 	s.t.Helper()
 	v := visit(s.t, s.URL, phone)
+	s.addresses[v] = address
 	v.open("/e/" + eventName)
 	v.check("ballot-1-event")
 	v.do("go to the ballot", click(`.action a[href$="/ballot"]`), whenShown("#sign-in"))
 	v.check("ballot-2-address")
 	v.do("ask for the link", chromedp.SendKeys(chromedp.CSS("#link-mail"), address), click("#sign-in button"), whenShown(".notice"))
-	for _, mail := range s.Mailbox.Messages() {
-		if mail.To.Mail == address {
-			v.open(signInLink.FindString(mail.Text))
-		}
-	}
+	s.openMail(v, `/signin/link\S+`)
 	v.do("the form is there", whenShown("#enter"))
 	v.check("ballot-3-wish")
 	v.do("enter", click("#enter button"))
@@ -122,6 +118,7 @@ func TestBallotLoseAndGetReturnedSeats(t *testing.T) {
 	winner := s.enter("ada@example.org")
 	loser := s.enter("ben@example.org")
 	s.closeEntries()
+	winner.openUntil("/e/"+eventName+"/ballot", "the digest", `document.querySelector('#digest')`)
 	s.draw()
 	for _, v := range []*tab{winner, loser} {
 		v.openUntil("/e/"+eventName+"/ballot", "the result", `document.querySelector('#ballot').dataset.screen !== 'drawing'`)
@@ -139,7 +136,10 @@ func TestBallotLoseAndGetReturnedSeats(t *testing.T) {
 	loser.openUntil("/e/"+eventName+"/ballot", "the offer", `document.querySelector('#ballot').dataset.screen === 'offered'`)
 	loser.untilText("they are returned seats", "h1", "have become available")
 	loser.check("ballot-returned-seats")
-	loser.do("go to the checkout", click("#ballot button.main"))
+	s.openMail(loser, `/e/\S+/offer\?\S+`)
+	loser.do("see the offer", click("main button.main"), whenShown(".turn"))
+	loser.check("ballot-mailed-offer")
+	loser.do("go to the checkout", click(".turn a.main"))
 	loser.payWith("pm_card_visa", "ben@example.org")
 	loser.orderShown()
 	loser.wellBehaved()

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
@@ -43,7 +44,7 @@ type Shop struct {
 	Event    holdfast.EventRef
 	Provider *sandbox.Server
 	Secrets  *clustersecret.Secrets
-	// Mailbox has the mails that the frontends send. Only a shop with a ballot sends any.
+	// Mailbox has the mails of the frontends and the outbox. Only a shop with a ballot sends any.
 	Mailbox mail.Mailbox
 
 	tb        testing.TB
@@ -84,15 +85,17 @@ func New(tb testing.TB, proxy string, spec eventspec.Spec, options ...func(*chec
 	rand.Read(secret[:])
 	s.Secrets = clustersecret.New(secret)
 	cfg := frontend.Config{
-		Client:   s.client,
-		Secret:   s.Secrets,
-		Now:      s.Now,
-		Persons:  person.NewVault(person.RandomMasterKeys(), person.StoreOf(s.client)),
-		Payments: s.payments(options),
+		Client:  s.client,
+		Secret:  s.Secrets,
+		Now:     s.Now,
+		Persons: person.NewVault(person.RandomMasterKeys(), person.StoreOf(s.client)),
 	}
+	var handlers map[holdfast.EffectKind]settlement.EffectHandler
 	if spec.BallotPhaseAt(0) >= 0 {
 		cfg.Mail = &s.Mailbox
+		handlers = s.mailHandlers(cfg.Persons)
 	}
+	cfg.Payments = s.payments(options, handlers)
 	if proxy == "" {
 		s.URL = "http://" + s.serve(cfg)
 		return s
@@ -158,8 +161,29 @@ func (s *Shop) Requests(route string) (count int) {
 	return count
 }
 
+// mailHandlers returns the handlers that put the outbox's mails into the Mailbox. Of their links, only the paths are real.
+func (s *Shop) mailHandlers(vault *person.Vault) map[holdfast.EffectKind]settlement.EffectHandler {
+	const site = "http://shop.test"
+	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{
+		Orders:       ordersummary.NewOrderReader(s.client),
+		PersonalData: person.StoreOf(s.client),
+		Vault:        vault,
+		Sender:       &s.Mailbox,
+		PublicURL:    site,
+		OrderLink: func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string {
+			return site + s.Secrets.OrderPath(event, order, ticketVersion)
+		},
+		OfferLink: func(event holdfast.EventRef, offer holdfast.HoldID) string {
+			return site + s.Secrets.OfferPath(event, offer)
+		},
+	})
+	s.must(err)
+	return map[holdfast.EffectKind]settlement.EffectHandler{holdfast.EffectReceipt: receipts.Handle}
+}
+
 // The payments method starts the sandbox payment provider on loopback, and returns a checkout.Payments that uses it.
-func (s *Shop) payments(options []func(*checkout.ProviderInfo)) checkout.Payments {
+func (s *Shop) payments(options []func(*checkout.ProviderInfo),
+	handlers map[holdfast.EffectKind]settlement.EffectHandler) checkout.Payments {
 	sandboxServer, err := sandbox.New(sandbox.Config{})
 	s.must(err)
 	s.Provider = sandboxServer
@@ -176,6 +200,7 @@ func (s *Shop) payments(options []func(*checkout.ProviderInfo)) checkout.Payment
 		Provider:       provider,
 		Name:           "frontendtest",
 		ReconcileEvery: -1,
+		Handlers:       handlers,
 	})
 	s.must(err)
 	ctx, cancel := context.WithCancel(context.Background())

@@ -74,7 +74,6 @@ func newBallotShop(t *testing.T, change func(*eventspec.Spec), specs ...eventspe
 		if change != nil {
 			change(&spec)
 		}
-		spec.Status = eventspec.StatusPublished // its phases open the sale
 		applied, err := eventplan.Put(t.Context(), g.client, spec)
 		must(t, err)
 		if g.event.ID == 0 {
@@ -378,11 +377,10 @@ func TestBallotEntryOfAnAccount(t *testing.T) {
 	s.put(b, twoTickets, "").wantError(401, "identity_required")
 	s.page(b, "/ballot").wantText("/signin/oidc?to=%2Fe%2Fevening%2Fballot")
 	provider.signIn(b, s.testFrontend)
-	b.header.Set("Accept-Language", "de")
-	s.page(b, "/ballot").wantText("Am Losverfahren teilnehmen", `id="entry-mail"`)
+	s.page(b, "/ballot?lang=de").wantText("An der Verlosung teilnehmen", `id="entry-mail"`)
 	s.put(b, twoTickets, "").want(400).wantText(`"field":"mail"`)
 	s.submit(b, "count=2&mail=ann@example.net").want(303)
-	s.page(b, "/ballot").wantText("Sie nehmen am Losverfahren teil", "2 Tickets, auch getrennt").wantNoText(`id="entry-mail"`)
+	s.page(b, "/ballot").wantText("Sie nehmen an der Verlosung teil", "2 Tickets, auch getrennt").wantNoText(`id="entry-mail"`)
 	s.submit(b, "count=1&mail=eve@example.net").want(303)
 	s.awaitMail("ann@example.net", "Tickets: 1 Ticket", "Ihr Beleg")
 
