@@ -19,14 +19,16 @@ type ballotShop struct {
 	addresses map[*tab]string
 }
 
+const drawDelay = 10 * time.Minute
+
 func newBallotShop(t *testing.T, change func(*eventspec.Spec)) *ballotShop {
 	s := &ballotShop{t: t, closes: time.Now().Add(6 * time.Hour), addresses: map[*tab]string{}}
 	s.Shop = testShop(t, func(spec *eventspec.Spec) {
 		spec.Queue.Enabled = false
 		spec.Phases = []eventspec.Phase{{Name: "Fan ballot"}}
-		spec.Phases[0].Opens.UnixMs = time.Now().UnixMilli()
+		spec.Phases[0].Opens.UnixMs = 1 // before the clock of a new cluster
 		spec.Phases[0].Ballot.Closes.UnixMs = s.closes.UnixMilli()
-		spec.Phases[0].Ballot.DrawDelayMs = 5000
+		spec.Phases[0].Ballot.DrawDelayMs = uint32(drawDelay.Milliseconds())
 		change(spec)
 	})
 	s.SetTime(time.Now())
@@ -35,8 +37,8 @@ func newBallotShop(t *testing.T, change func(*eventspec.Spec)) *ballotShop {
 
 func (s *ballotShop) closeEntries() { s.SetTime(s.closes) }
 
-// draw lets the time of the draw come. The frontend then sends it.
-func (s *ballotShop) draw() { s.SetTime(s.closes.Add(time.Minute)) }
+// drawSoon moves the clocks to a few seconds before the draw, which the frontend then sends.
+func (s *ballotShop) drawSoon() { s.SetTime(s.closes.Add(drawDelay - 3*time.Second)) }
 
 // openMail waits for a mail to the visitor with a link that matches a pattern, and opens that.
 func (s *ballotShop) openMail(v *tab, pattern string) {
@@ -92,7 +94,8 @@ func TestBallotEnterWinAndPay(t *testing.T) {
 	v.untilBallot("drawing")
 	v.check("ballot-5-sealed")
 	v.wellBehaved()
-	s.draw()
+	s.drawSoon()
+	v.open("/e/" + eventName + "/ballot")
 	v.untilBallot("offered") // without a tap
 	v.check("ballot-6-won")
 
@@ -119,7 +122,7 @@ func TestBallotLoseAndGetReturnedSeats(t *testing.T) {
 	loser := s.enter("ben@example.org")
 	s.closeEntries()
 	winner.openUntil("/e/"+eventName+"/ballot", "the digest", `document.querySelector('#digest')`)
-	s.draw()
+	s.drawSoon()
 	for _, v := range []*tab{winner, loser} {
 		v.openUntil("/e/"+eventName+"/ballot", "the result", `document.querySelector('#ballot').dataset.screen !== 'drawing'`)
 	}
