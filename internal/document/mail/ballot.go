@@ -60,7 +60,7 @@ func ballotLost(data *messageData, tr *locale.Locale) (Message, error) {
 	v.Title = ""
 	v.Subject = tr.Text("The result of the ballot for {title}", "title", data.Title)
 	v.Paragraphs = []string{
-		tr.Text("We are sorry: when it was your entry's turn, no tickets were left that fit your wish."),
+		tr.Text("We are sorry: your entry has not won tickets in the draw."),
 		tr.Text("The draw gave you position {position} of {entries}.", "position", tr.Count(int64(data.ballot.entry.Position)),
 			"entries", tr.Count(int64(data.ballot.entries))),
 		tr.Text("You stay on the waitlist at this position. If tickets come back for you, we email you."),
