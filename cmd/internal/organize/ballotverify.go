@@ -37,7 +37,7 @@ is not valid, or does not agree with the digest or a receipt.
 A record that was forged as a whole is valid too. Only a digest that was noted before the beacon's round rules that out.
 Without a public beacon, the operator could have chosen the order.`,
 		Example: `  holdfast ballot verify record.jsonl
-  holdfast ballot verify record.jsonl --receipt receipt.json --digest "$(cat digest.txt)"`,
+  holdfast ballot verify record.jsonl --receipt receipt.json --digest DIGEST`,
 		Args: cobra.ExactArgs(1),
 	})
 	receipts := c.Flags().StringArray("receipt", nil, "file with an entrant's receipt, to check and show; repeatable")
