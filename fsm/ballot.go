@@ -66,7 +66,7 @@ type ballot struct {
 // ballotCursors say where each pass through a ballot's entries goes on. They count from 0.
 type ballotCursors struct {
 	seal, erase       uint32 // slots that are done
-	draw, offer, mail uint32 // indexes in ballot.order
+	draw, offer, mail uint32 // indexes in ballot.order; but see ballot.mailsEnd
 	// firstWaiting is an index in ballot.order before which no entry waits. A search for returned seats begins there.
 	firstWaiting uint32
 }

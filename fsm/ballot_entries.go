@@ -31,7 +31,7 @@ type ballotEntry struct {
 	Mail      mailPrefix
 	Data      uint32           // slot of its first chunk. The data is an entryWish, followed by the encrypted address.
 	Position  uint32           // in the draw, from 1; 0 until then
-	Date      holdfast.EventID // on which it was offered seats
+	Date      holdfast.EventID // on which it was offered seats; if it waits, that date was cancelled
 	DataBytes uint16
 	State     entryState
 	Excluded  bool // at the close, its buyer could not have held the seats, so the first allocation skips it

@@ -192,6 +192,40 @@ func (s *entrySearch) offer(e *event, slot uint32, state entryState) uint32 {
 	return m.addOfferedHold(e, entry.ID.BallotOffer(e.id), buyerSlot, mailAt+clockFromMs(e.offerMsAt(mailAtMs, rules.PayWithin())))
 }
 
+// takeBackBallotOffers lets the entries with an unpaid offer for a date wait again at their positions, because the date is being
+// cancelled. It leaves their holds to the caller.
+func (m *Machine) takeBackBallotOffers(e *event) {
+	for _, b := range m.state.ballotsOfShow(e) {
+		offersLeft := b.offers
+		for index := uint32(0); !b.ended && offersLeft > 0 && index < b.next.draw; index++ {
+			entry := b.entries.At(*b.order.At(index))
+			if entry.State != entryWon && entry.State != entryOffered {
+				continue
+			}
+			offersLeft--
+			hold := m.findHold(entry.ID.BallotOffer(e.id))
+			if entry.Date == e.id && hold != 0 && m.state.holds.At(hold).State != holdfast.HoldSold {
+				m.waitAgain(b, index)
+			}
+		}
+	}
+}
+
+// waitAgain takes back the offer of the entry at an index of ballot.order, and tells its entrant.
+func (m *Machine) waitAgain(b *ballot, index uint32) {
+	slot := *b.order.At(index)
+	b.entries.Edit(slot).State = entryWaiting
+	b.offers--
+	b.next.firstWaiting = min(b.next.firstWaiting, index)
+	b.next.offer = b.next.firstWaiting
+	switch {
+	case len(b.entries.data(slot).person) == 0:
+		m.withdrawEntry(b, slot)
+	case index < b.next.mail: // otherwise mailLosers has yet to come to it
+		m.mailLoser(b, slot)
+	}
+}
+
 // entryAccess returns the slot of the access code that an entry uses on a date now, or 0, and whether it may buy there.
 func (m *Machine) entryAccess(e *event, code holdfast.AccessCode) (slot uint32, mayBuy bool) {
 	slot, outcome := m.checkAccess(e, holdfast.Public, code, 0)

@@ -62,7 +62,12 @@ func (m *Machine) hasUrgentBallot() bool {
 
 // hasWork reports whether a step would get a ballot of m.ballots further.
 func (m *Machine) hasWork(b *ballot) bool {
-	return !m.state.pausedAfterRestore && (b.isUrgent() || b.ended || b.isOffering() || m.mayMailLosers(b))
+	return !m.state.pausedAfterRestore && (b.isUrgent() || m.mayErase(b) || b.isOffering() || m.mayMailLosers(b))
+}
+
+// mayErase reports whether the ballot has ended, and no mail needs its addresses any more.
+func (m *Machine) mayErase(b *ballot) bool {
+	return b.ended && int(b.next.mail) == b.mailsEnd() && m.event(b.host).lostMailCount == 0
 }
 
 // continueBallots gives a step to the ballot with work that has waited longest for one.
@@ -79,7 +84,7 @@ func (m *Machine) continueBallots() {
 	}
 	b.steppedAt = m.state.clock
 	switch {
-	case b.ended:
+	case m.mayErase(b):
 		m.eraseEntrants(b)
 	case b.state == holdfast.BallotClosed:
 		m.continueSeal(b)
@@ -234,7 +239,19 @@ func (m *Machine) continueDraw(b *ballot) {
 
 // mayMailLosers reports whether entries without seats are still to be told so, and the outbox has room for their mails.
 func (m *Machine) mayMailLosers(b *ballot) bool {
-	return b.state == holdfast.BallotDecided && int(b.next.mail) < b.order.Len() && m.event(b.host).lostMailCount < lostMailsMax
+	return int(b.next.mail) < b.mailsEnd() && m.event(b.host).lostMailCount < lostMailsMax
+}
+
+// mailsEnd returns where ballotCursors.mail ends, or 0 while the ballot has no result. An abandoned ballot has no order, so its
+// mails go by slot.
+func (b *ballot) mailsEnd() int {
+	switch b.state {
+	case holdfast.BallotDecided:
+		return b.order.Len()
+	case holdfast.BallotAbandoned:
+		return b.entries.Slots()
+	}
+	return 0
 }
 
 // countLostMail keeps event.lostMailCount up to date.
@@ -247,13 +264,20 @@ func (m *Machine) countLostMail(effect *effectRecord, change int) {
 // mailLosers tells the next entries that are still waiting that they have won no seats.
 func (m *Machine) mailLosers(b *ballot) {
 	for steps := 0; m.mayMailLosers(b) && steps < ballotStepsMax; steps += entrySteps {
-		entry := b.entries.At(*b.order.At(b.next.mail))
+		slot := b.next.mail + 1
+		if b.state == holdfast.BallotDecided {
+			slot = *b.order.At(b.next.mail)
+		}
 		b.next.mail++
-		if entry.State == entryWaiting {
-			m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationBallotLost, Offer: entry.ID,
-				Event: m.event(b.host).index, State: holdfast.EffectPending})
+		if b.entries.Has(slot) && b.entries.At(slot).State == entryWaiting {
+			m.mailLoser(b, slot)
 		}
 	}
+}
+
+func (m *Machine) mailLoser(b *ballot, slot uint32) {
+	m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationBallotLost, Offer: b.entries.At(slot).ID,
+		Event: m.event(b.host).index, State: holdfast.EffectPending})
 }
 
 // eraseEntrants deletes the next addresses of a ballot that has ended. Frontends then destroy their keys.

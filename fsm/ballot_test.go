@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -255,8 +256,85 @@ func TestBallotIsAbandonedWithItsPhase(t *testing.T) {
 	s.hold(1, 0)
 	s.wait(100)
 	equal(t, "the state", s.ballotStatus(1).Ballot.State, holdfast.BallotAbandoned)
+	equal(t, "the number of mails", len(s.mailsFor(holdfast.NotificationBallotLost)), 2)
+	s.wait(100)
 	_, hasAddress := s.m.Person(entryID(1))
-	equal(t, "whether the address is stored", hasAddress, false)
+	equal(t, "whether the address is stored for the mail", hasAddress, true)
+	s.finishEffects()
+	s.wait(100)
+	_, hasAddress = s.m.Person(entryID(1))
+	equal(t, "whether the address is stored after it", hasAddress, false)
+}
+
+// addSecondDate adds a date to the ballot of newBallotShard.
+func (s *shard) addSecondDate() command.Header {
+	second := command.Header{Event: theEvent + 1}
+	spec := hall()
+	withBallot(&spec)
+	spec.Name = "hall-2"
+	spec.Details.Show = "hall"
+	s.must(holdfast.OK, &command.PutEvent{Header: second, Spec: spec})
+	return second
+}
+
+// changeEvent updates an event's description.
+func (s *shard) changeEvent(id holdfast.EventID, change func(*eventspec.Spec)) {
+	s.Helper()
+	e := s.m.event(id)
+	spec := *e.spec
+	change(&spec)
+	s.must(holdfast.OK, &command.PutEvent{Header: command.Header{Event: id}, ExpectedVersion: e.version, Spec: spec, Confirm: true})
+}
+
+func (s *shard) ballotDemand() holdfast.BallotDemand {
+	view := s.m.StateViewOf(theEvent)
+	defer view.Release()
+	demand, err := answerBallotDemand(view, &query.Call{Event: theEvent}, query.BallotRequest{})
+	if err != nil {
+		s.Fatal(err)
+	}
+	return demand
+}
+
+func TestEntryShowsWhyItCannotWin(t *testing.T) {
+	s := newBallotShard(t)
+	second := s.addSecondDate()
+	s.must(holdfast.OK, enter(1, holdfast.BallotWish{Count: 1, Dates: []holdfast.EventID{second.Event}}))
+	s.must(holdfast.OK, enter(2, holdfast.BallotWish{Count: 2}))
+	s.must(holdfast.OK, enter(3, holdfast.BallotWish{Count: 1, OrAnyDate: true}))
+	s.must(holdfast.OK, &command.CancelEvent{Header: second})
+	s.changeEvent(theEvent, func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerHold = 1 })
+	for i, want := range []holdfast.Outcome{holdfast.EventClosed, holdfast.BuyerOverLimit, 0} {
+		equal(t, "the obstacle", s.ballotStatus(1+i).Entry.Obstacle, want)
+	}
+	equal(t, "the dates with free seats", len(slices.DeleteFunc(s.ballotDemand().Dates, func(row holdfast.DemandRow) bool {
+		return row.Free == 0
+	})), 1)
+}
+
+func TestWinnersOfACancelledDateWaitAgain(t *testing.T) {
+	s := newBallotShard(t)
+	second := s.addSecondDate()
+	s.must(holdfast.OK, enter(1, holdfast.BallotWish{Count: 1, Dates: []holdfast.EventID{second.Event, theEvent}}))
+	s.must(holdfast.OK, enter(2, holdfast.BallotWish{Count: 1, Dates: []holdfast.EventID{second.Event}}))
+	s.decide()
+	s.wait(100)
+	s.must(holdfast.OK, &command.CancelEvent{Header: second})
+	s.wait(100)
+	equal(t, "the states", s.entryStates(1, 2), "offered waiting")
+	equal(t, "the date of the new offer", s.ballotStatus(1).Entry.Date.ID, theEvent)
+	equal(t, "whether the other entry says why", s.ballotStatus(2).Entry.OfferCancelled, true)
+	equal(t, "the number of mails", len(s.mailsFor(holdfast.NotificationBallotLost)), 2)
+}
+
+func TestStandingPlacesAreWantedAtTheirOwnPrice(t *testing.T) {
+	s := newBallotShard(t)
+	s.must(holdfast.OK, enter(1, holdfast.BallotWish{Tickets: []holdfast.BallotTickets{{Section: "floor", Count: 2}}}))
+	wanted := holdfast.Demand{Entries: 1, Tickets: 2}
+	equalAll(t, "the prices", s.ballotDemand().Prices,
+		holdfast.DemandRow{First: wanted, Accepted: wanted, Free: 20},
+		holdfast.DemandRow{PriceMinor: 3000, Free: 15},
+		holdfast.DemandRow{PriceMinor: 5000, Free: 20})
 }
 
 func TestEntrantsAreErased(t *testing.T) {
@@ -306,9 +384,7 @@ func TestDemandOfABallot(t *testing.T) {
 	s := newBallotShard(t)
 	s.must(holdfast.OK, enter(1, holdfast.BallotWish{Count: 2, Sections: []string{"right", "left"}, PriceMaxMinor: 3000}))
 	s.must(holdfast.OK, enter(2, holdfast.BallotWish{Count: 3, Sections: []string{"left"}, OrAnywhere: true}))
-	view := s.m.StateViewOf(theEvent)
-	defer view.Release()
-	demand, _ := answerBallotDemand(view, &query.Call{Event: theEvent}, query.BallotRequest{})
+	demand := s.ballotDemand()
 	first := holdfast.Demand{Entries: 1, Tickets: 2}
 	second := holdfast.Demand{Entries: 1, Tickets: 3}
 	both := holdfast.Demand{Entries: 2, Tickets: 5}
@@ -380,17 +456,14 @@ func BenchmarkBallotDraw(b *testing.B) {
 
 func TestDateDoesNotCallAnOffloadedBallotEmpty(t *testing.T) {
 	s := newBallotShard(t)
-	second := command.Header{Event: theEvent + 1}
-	spec := hall()
-	withBallot(&spec)
-	spec.Name = "hall-2"
-	spec.Details.Show = "hall"
-	s.must(holdfast.OK, &command.PutEvent{Header: second, Spec: spec})
+	second := s.addSecondDate()
 	s.must(holdfast.OK, enter(1, holdfast.BallotWish{Count: 1}))
 	s.seal()
 	s.finish(second.Event)
 	s.finish(theEvent)
-	s.pass(1_000_000, 0) // for the erasure
+	s.wait(100)
+	s.finishEffects()
+	s.wait(100) // for the erasure
 	s.offload(theEvent)
 
 	if b, err := answerBallot(s.m, &query.Call{Event: second.Event}, query.BallotRequest{}); !errors.Is(err, holdfast.NotFound) {

@@ -101,7 +101,11 @@ func (m *Machine) entryView(b *ballot, slot uint32) *holdfast.BallotEntry {
 	own.entries.scratch = entryData{}
 	entry := b.entries.At(slot)
 	v := &holdfast.BallotEntry{ID: entry.ID, Position: int(entry.Position), Receipt: newEntryLines(&own).receipt(slot)}
-	v.Wish = b.publicWish(own.entries.wish(slot))
+	wish := own.entries.wish(slot)
+	v.Wish = b.publicWish(wish)
+	if entry.State == entryWaiting && !b.ended {
+		v.Obstacle = m.obstacleOf(b, entry.Buyer, wish)
+	}
 	switch {
 	case entry.State == entryWithdrawn:
 		v.State = holdfast.BallotWithdrawn
@@ -110,6 +114,7 @@ func (m *Machine) entryView(b *ballot, slot uint32) *holdfast.BallotEntry {
 		return v
 	case entry.State == entryWaiting:
 		v.State = holdfast.BallotWaiting
+		v.OfferCancelled = entry.Date != 0
 		return v
 	}
 	v.Offer = entry.ID.BallotOffer(entry.Date)
@@ -117,6 +122,9 @@ func (m *Machine) entryView(b *ballot, slot uint32) *holdfast.BallotEntry {
 	v.Date.ID = entry.Date
 	if date := m.event(entry.Date); date != nil {
 		v.Date = date.ref()
+		if date.spec.Status == eventspec.StatusCancelled {
+			v.Obstacle = holdfast.EventClosed
+		}
 	}
 	switch hold := m.findHold(v.Offer); {
 	case hold == 0:
@@ -128,6 +136,29 @@ func (m *Machine) entryView(b *ballot, slot uint32) *holdfast.BallotEntry {
 		v.OfferEnds = holdfast.WallTime(m.state.wallMs + m.state.clock.Until(m.state.holds.At(hold).Deadline).Milliseconds())
 	}
 	return v
+}
+
+// obstacleOf returns holdfast.BallotEntry.Obstacle for a waiting entry.
+func (m *Machine) obstacleOf(b *ballot, buyer holdfast.BuyerID, w *entryWish) holdfast.Outcome {
+	obstacle := holdfast.EventClosed
+	for _, date := range m.state.datesInBallot(m.event(b.host), &b.key) {
+		if date.saleState == holdfast.SaleClosed || !w.orAnyDate && !slices.Contains(w.dates, date.id) {
+			continue
+		}
+		_, mayBuy := m.entryAccess(date, w.code)
+		limit := min(uint32(date.rules.SeatsPerHold), date.remainingLimit(m.ticketsInShow(date, buyer)))
+		switch {
+		case date.phaseIndex != date.spec.PhaseOfBallot(&b.key):
+			return 0
+		case !mayBuy:
+			obstacle = holdfast.CodeInvalid
+		case w.ticketCount() > limit:
+			obstacle = holdfast.BuyerOverLimit
+		default:
+			return 0
+		}
+	}
+	return obstacle
 }
 
 // entrantOf returns the encrypted address of a ballot's entry, or nil.
@@ -200,9 +231,11 @@ func answerBallotDemand(sv *StateView, c *query.Call, q query.BallotRequest) (ho
 	if err != nil {
 		return holdfast.BallotDemand{}, err
 	}
-	dates := s.datesInBallot(e, &key)
+	dates := slices.DeleteFunc(s.datesInBallot(e, &key), func(date *event) bool {
+		return date.spec.Status == eventspec.StatusCancelled
+	})
 	if len(dates) == 0 {
-		dates = []*event{e} // a draft
+		dates = []*event{e} // a draft, or all are cancelled
 	}
 	tally := demandTally{BallotDemand: holdfast.BallotDemand{Ballot: s.ballotView(e, b), Currency: e.spec.Currency}}
 	tally.addSeats(b, dates)
@@ -219,6 +252,8 @@ type demandTally struct {
 	holdfast.BallotDemand
 	dateRows    map[holdfast.EventID]int
 	sectionRows map[string]int
+	// sectionPrices has a price of each section, in minor units. One with standing places has only one on each date.
+	sectionPrices map[string]int64
 	// The First of these rows counts the entries that name none. Their Accepted counts those that accept any.
 	anyDate, anySection holdfast.DemandRow
 }
@@ -227,6 +262,7 @@ type demandTally struct {
 func (t *demandTally) addSeats(b *ballot, dates []*event) {
 	t.dateRows = map[holdfast.EventID]int{}
 	t.sectionRows = map[string]int{}
+	t.sectionPrices = map[string]int64{}
 	freeAtPrice := map[int64]int{}
 	for _, date := range dates {
 		spec := date.spec
@@ -234,8 +270,10 @@ func (t *demandTally) addSeats(b *ballot, dates []*event) {
 		bySection := make([]int, len(spec.Sections))
 		byTier := make([]int, len(spec.Tiers))
 		taken := make([]uint32, len(spec.Tiers))
+		sectionTiers := make([]holdfast.TierIndex, len(spec.Sections))
 		row := holdfast.DemandRow{Name: spec.Name}
 		for u := range holdfast.SeatIndex(date.units.Len()) {
+			sectionTiers[date.units.Section(u)] = date.units.Tier(u)
 			switch units := &date.units; {
 			case units.IsTaken(u):
 				taken[units.Tier(u)]++
@@ -250,15 +288,18 @@ func (t *demandTally) addSeats(b *ballot, dates []*event) {
 		}
 		t.dateRows[date.id] = len(t.Dates)
 		t.Dates = append(t.Dates, row)
+		priceOf := func(tier holdfast.TierIndex) int64 {
+			return spec.FullPrice(tier, spec.Price(tier, 0, b.lastEntryMs(), taken[tier]))
+		}
 		for i, free := range bySection {
 			if !spec.IsExtra(holdfast.SectionIndex(i)) {
 				t.sectionRow(spec.Sections[i].Name).Free += free
+				t.sectionPrices[spec.Sections[i].Name] = priceOf(sectionTiers[i])
 			}
 		}
 		for i, free := range byTier {
 			if !spec.Tiers[i].Extra && !spec.Tiers[i].Removed {
-				tier := holdfast.TierIndex(i)
-				freeAtPrice[spec.FullPrice(tier, spec.Price(tier, 0, b.lastEntryMs(), taken[i]))] += free
+				freeAtPrice[priceOf(holdfast.TierIndex(i))] += free
 			}
 		}
 	}
@@ -299,10 +340,17 @@ func (t *demandTally) addWish(b *ballot, w *entryWish) {
 		count(t.sectionRow(b.sections[section]), one, rank == 0, !w.orAnywhere)
 	}
 	for _, kind := range w.tickets {
-		count(t.sectionRow(b.sections[kind.section]), holdfast.Demand{Entries: 1, Tickets: int(kind.count)}, true, true)
+		ofKind := holdfast.Demand{Entries: 1, Tickets: int(kind.count)}
+		name := b.sections[kind.section]
+		count(t.sectionRow(name), ofKind, true, true)
+		price, isKnown := t.sectionPrices[name]
+		for i := range t.Prices {
+			isItsPrice := isKnown && t.Prices[i].PriceMinor == price
+			count(&t.Prices[i], ofKind, isItsPrice, isItsPrice)
+		}
 	}
 	isDearest := true
-	for i := len(t.Prices) - 1; i >= 0; i-- {
+	for i := len(t.Prices) - 1; i >= 0 && len(w.tickets) == 0; i-- {
 		if row := &t.Prices[i]; row.PriceMinor <= cmp.Or(w.priceMaxMinor, row.PriceMinor) {
 			count(row, one, isDearest, true)
 			isDearest = false

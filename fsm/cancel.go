@@ -28,6 +28,7 @@ func (m *Machine) cancelEvent(e *event, c *command.CancelEvent) holdfast.Outcome
 
 	next := *e.spec
 	next.Status = eventspec.StatusCancelled
+	m.takeBackBallotOffers(e)
 	m.setSpec(e, &next)
 	if e.life.Over {
 		e.life.SaleAtEnd = holdfast.SaleClosed

@@ -229,7 +229,8 @@ func (s *state) validateBallots() error {
 		for _, b := range e.ballots {
 			n := &b.next
 			isValid := b.state >= holdfast.BallotOpen && b.state <= holdfast.BallotAbandoned &&
-				int(max(n.seal, n.erase)) <= b.entries.Slots() && int(max(n.draw, n.offer, n.mail, n.firstWaiting)) <= b.order.Len() &&
+				int(max(n.seal, n.erase)) <= b.entries.Slots() && int(max(n.draw, n.offer, n.firstWaiting)) <= b.order.Len() &&
+				int(n.mail) <= b.mailsEnd() &&
 				(b.key.Beacon.Kind == holdfast.BeaconNone || b.key.Beacon.PeriodMs > 0) && b.nextMailAt < math.MaxUint64/4 &&
 				(!b.isSealing() || s.hasSealedDates(b))
 			if !isValid {

@@ -117,6 +117,12 @@ type BallotEntry struct {
 	// Receipt is one line of JSON, by which the entrant finds the entry in the public record.
 	Receipt  string
 	Position int // in the order of the draw, from 1; 0 until then
+	// Obstacle is 0, or says why the entry gets no seats in the ballot's phase, however many are free: EventClosed if its dates
+	// are cancelled, CodeInvalid if its code or address is good for none of them, or BuyerOverLimit. For an entry with an offer
+	// it is EventClosed if that date is cancelled.
+	Obstacle Outcome
+	// OfferCancelled is true if the entry waits again, because the date of its unpaid offer was cancelled.
+	OfferCancelled bool
 
 	// These are set once seats were offered.
 	Offer     HoldID    // the hold, which is a mailed offer: see HoldID.IsMailedOffer

@@ -44,6 +44,8 @@ const pinnedOutcomes = `
 181 event_not_movable
 182 event_offloaded
 183 event_not_finished
+86 ballot_only
+87 ballot_not_open
 70 queue_not_open
 71 queue_ended
 72 queue_conflict
@@ -73,6 +75,8 @@ const pinnedOutcomes = `
 30 buyer_has_hold
 31 buyer_cooling_down
 32 buyer_over_limit
+88 ballot_full
+89 hall_sealed
 195 search_deferred
 84 waitlist_not_needed
 85 waitlist_full

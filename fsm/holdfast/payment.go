@@ -241,7 +241,7 @@ const (
 
 	// Only entrants of a ballot get the following. Effect.Hold is the id of their entry.
 	NotificationBallotOffer NotificationReason = 33 // seats are held for the entry
-	NotificationBallotLost  NotificationReason = 34 // it has no seats in the first allocation
+	NotificationBallotLost  NotificationReason = 34 // it has no seats in the first allocation, or the ballot was abandoned
 )
 
 var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancelled", "disputed",

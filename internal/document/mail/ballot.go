@@ -15,9 +15,9 @@ import (
 
 // ballotResult is what such a mail says beyond an offer's seats.
 type ballotResult struct {
-	entry   *holdfast.BallotEntry
-	entries int
-	link    string // to the ballot's page
+	entry *holdfast.BallotEntry
+	of    *holdfast.Ballot
+	link  string // to the ballot's page
 }
 
 var ballotFootnote = locale.Message("You receive this email because you entered the ballot with this address.")
@@ -28,13 +28,16 @@ func (r *Receipts) readBallotResult(ctx context.Context, n ordersummary.Notifica
 	entry := status.Entry
 	switch {
 	case err != nil || entry == nil:
+	case n.Reason == holdfast.NotificationBallotOffer && entry.Offer.IsZero(): // it was taken back
 	case n.Reason == holdfast.NotificationBallotOffer:
 		data, err = r.readOffer(ctx, holdfast.EventRef{ID: entry.Date.ID, Shard: n.Event.Shard}, entry.Offer)
-	case entry.State == holdfast.BallotWaiting && !status.Ballot.Ended:
+	case entry.State == holdfast.BallotWaiting,
+		entry.State == holdfast.BallotEntered && status.Ballot.State == holdfast.BallotAbandoned:
 		data = &messageData{Summary: ordersummary.New(holdfast.Order{Event: event.EventRef}, event.Spec, event.Layout)}
 	}
 	if data != nil {
-		data.ballot = ballotResult{entry, status.Ballot.Entries, r.cfg.PublicURL + "/e/" + url.PathEscape(event.Name) + "/ballot"}
+		link := r.cfg.PublicURL + "/e/" + url.PathEscape(event.Name) + "/ballot"
+		data.ballot = ballotResult{entry, &status.Ballot, link}
 	}
 	return data, err
 }
@@ -59,13 +62,30 @@ func ballotLost(data *messageData, tr *locale.Locale) (Message, error) {
 	v := newMessageView(data, "", tr)
 	v.Title = ""
 	v.Subject = tr.Text("The result of the ballot for {title}", "title", data.Title)
-	v.Paragraphs = []string{
-		tr.Text("We are sorry: your entry has not won tickets in the draw."),
-		tr.Text("The draw gave you position {position} of {entries}.", "position", tr.Count(int64(data.ballot.entry.Position)),
-			"entries", tr.Count(int64(data.ballot.entries))),
-		tr.Text("You stay on the waitlist at this position. If tickets come back for you, we email you."),
-	}
 	v.Buttons = []brand.Link{{Text: tr.Text("See the ballot"), URL: data.link}}
-	v.Footnote = tr.Text(ballotFootnote) + " " + tr.Text("You can leave the waitlist on the ballot's page.")
+	v.Footnote = tr.Text(ballotFootnote)
+	v.Paragraphs = data.ballot.whyLost(tr)
+	switch {
+	case data.ballot.of.Ended:
+	case data.ballot.entry.Obstacle != 0:
+		v.Paragraphs = append(v.Paragraphs, tr.Text("At the moment your entry cannot get any tickets. The ballot's page says why."))
+	default:
+		v.Paragraphs = append(v.Paragraphs,
+			tr.Text("You stay on the waitlist at this position. If tickets come back for you, we email you."))
+		v.Footnote += " " + tr.Text("You can leave the waitlist on the ballot's page.")
+	}
 	return render(v)
+}
+
+// whyLost returns the paragraphs that say why an entry has no seats.
+func (r *ballotResult) whyLost(tr *locale.Locale) []string {
+	if r.of.State == holdfast.BallotAbandoned {
+		return []string{tr.Text("We are sorry: the ballot was called off before its draw. Nobody has won, and nothing was charged.")}
+	}
+	news := tr.Text("We are sorry: your entry has not won tickets in the draw.")
+	if r.entry.OfferCancelled {
+		news = tr.Text("We are sorry: the date of the tickets that we kept for you was cancelled. Nothing was charged.")
+	}
+	return []string{news, tr.Text("The draw gave you position {position} of {entries}.",
+		"position", tr.Count(int64(r.entry.Position)), "entries", tr.Count(int64(r.of.Entries)))}
 }

@@ -52,21 +52,30 @@ func TestEntrantsAreMailedTheirResult(t *testing.T) {
 		},
 	})
 	must(t, err)
-	cluster.Advance(time.Second)
-	outbox, err := conn.AskShard(ctx, c, first.Shard, query.Effects, query.EffectsRequest{})
-	must(t, err)
-	for _, effect := range outbox.Effects {
-		effect.Event.Shard = first.Shard
-		must(t, receipts.Handle(ctx, effect))
-	}
-	var all string
-	for _, message := range box.Messages() {
-		all += message.Text
-	}
-	for _, want := range []string{"Your entry in the ballot has won.", "Stalls, row A, seat 1", "49.50", "/e/tour-2/offer",
-		"position 2 of 2", "https://tickets.example/e/tour/ballot"} {
-		if !strings.Contains(all, want) || len(box.Messages()) != 2 {
-			t.Fatalf("two mails should say %q:\n%s", want, all)
+	expectMails := func(texts ...string) {
+		t.Helper()
+		cluster.Advance(time.Second)
+		outbox, err := conn.AskShard(ctx, c, first.Shard, query.Effects, query.EffectsRequest{})
+		must(t, err)
+		for _, effect := range outbox.Effects {
+			effect.Event.Shard = first.Shard
+			must(t, receipts.Handle(ctx, effect))
+		}
+		var all string
+		for _, message := range box.Messages() {
+			all += message.Text
+		}
+		for _, want := range texts {
+			if !strings.Contains(all, want) {
+				t.Fatalf("the mails should say %q:\n%s", want, all)
+			}
 		}
 	}
+	expectMails("Your entry in the ballot has won.", "Stalls, row A, seat 1", "49.50", "/e/tour-2/offer", "position 2 of 2",
+		"https://tickets.example/e/tour/ballot")
+	if count := len(box.Messages()); count != 2 {
+		t.Fatalf("there are %d mails, want 2", count)
+	}
+	must(t, conn.Of(c).Send(ctx, second, &command.CancelEvent{}))
+	expectMails("kept for you was cancelled", "your entry cannot get any tickets")
 }

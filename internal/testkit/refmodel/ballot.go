@@ -54,6 +54,8 @@ type modelEntrant struct {
 	award     []holdfast.SeatIndex
 	offeredOn *modelEvent
 	won       bool // it was offered its award
+
+	offerCancelled bool // it waits again
 }
 
 func (x *modelEntrant) isWaiting() bool { return !x.withdrawn && x.offeredOn == nil }

@@ -28,11 +28,22 @@ func (b *modelBallot) isUrgent() bool {
 func (m *model) ballotsWithWork() (all []*modelBallot) {
 	for _, e := range m.arrived {
 		all = append(all, filter(e.ballots, func(b *modelBallot) bool {
-			hasNews := b.state == holdfast.BallotDecided && (b.searchIsDue || !b.losersAreTold)
-			return !m.suspended && !b.erased && (b.isUrgent() || b.ended || hasNews)
+			hasResult := b.state == holdfast.BallotDecided || b.state == holdfast.BallotAbandoned
+			hasNews := hasResult && (b.searchIsDue && !b.ended || !b.losersAreTold)
+			return !m.suspended && !b.erased && (b.isUrgent() || b.mayBeErased() || hasNews)
 		})...)
 	}
 	return all
+}
+
+// mayBeErased reports whether the ballot has ended, and its entrants have got their mails.
+func (b *modelBallot) mayBeErased() bool {
+	return b.ended && b.losersAreTold && !slices.ContainsFunc(b.host.effects, isMailToLoser)
+}
+
+// isMailToLoser reports whether an effect is a pending mail to an entrant without seats.
+func isMailToLoser(x *modelEffect) bool {
+	return x.reason == holdfast.NotificationBallotLost && !x.dead
 }
 
 // nextBallot returns the ballot that gets a step if the log entry ends now, or nil.
@@ -53,7 +64,7 @@ func (m *model) stepBallot() {
 	}
 	b.steppedAt = m.clock
 	switch {
-	case b.ended:
+	case b.mayBeErased():
 		b.erased = true
 		for _, x := range b.entries() {
 			x.person = nil
@@ -219,6 +230,7 @@ func (m *model) mayOfferTo(e *modelEvent, x *modelEntrant) bool {
 func (m *model) offerToEntry(b *modelBallot, x *modelEntrant, h *modelHold) {
 	e := h.event
 	x.offeredOn = e
+	x.offerCancelled = false
 	mail := m.addEffect(b.host,
 		modelEffect{kind: holdfast.EffectReceipt, reason: holdfast.NotificationBallotOffer, offer: x.id, urgent: true})
 	mail.notBefore = max(b.nextMailAt, m.clock)
@@ -230,12 +242,37 @@ func (m *model) offerToEntry(b *modelBallot, x *modelEntrant, h *modelHold) {
 }
 
 func (m *model) tellLosers(b *modelBallot) {
-	for _, x := range b.drawn {
+	entries := b.drawn
+	if b.state == holdfast.BallotAbandoned {
+		entries = b.entries()
+	}
+	for _, x := range entries {
 		if x.isWaiting() && !b.losersAreTold {
 			m.addEffect(b.host, modelEffect{kind: holdfast.EffectReceipt, reason: holdfast.NotificationBallotLost, offer: x.id})
 		}
 	}
 	b.losersAreTold = true
+}
+
+// takeBackOffers lets the entries wait again whose unpaid offers are for a date that is being cancelled.
+func (m *model) takeBackOffers(e *modelEvent) {
+	for _, b := range filter(e.ballotsOfShow(), func(b *modelBallot) bool { return !b.ended }) {
+		for _, x := range b.drawn {
+			h := m.holds[x.id.BallotOffer(e.id)]
+			if x.offeredOn != e || h == nil || h.order != nil {
+				continue
+			}
+			x.offeredOn = nil
+			x.won = false
+			x.offerCancelled = true
+			b.searchIsDue = true
+			if x.person == nil {
+				b.withdraw(x)
+			} else if b.losersAreTold {
+				m.addEffect(b.host, modelEffect{kind: holdfast.EffectReceipt, reason: holdfast.NotificationBallotLost, offer: x.id})
+			}
+		}
+	}
 }
 
 // getsSeatsOf reports whether the waiting entries are offered a date's free seats now.
@@ -263,7 +300,7 @@ func (e *modelEvent) mayHaveSeatsForEntries(cares func(*modelBallot) bool) {
 
 // serveEntries offers free seats to the waiting entries, by position, if a search is due.
 func (m *model) serveEntries(b *modelBallot) {
-	if !b.searchIsDue {
+	if !b.searchIsDue || b.ended {
 		return
 	}
 	b.searchIsDue = false

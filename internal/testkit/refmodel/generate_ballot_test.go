@@ -324,6 +324,10 @@ func directedBallotMove(t *dice, reached reachedPairs) {
 	d.expect(t, ok, 1, &command.ReturnTicket{Order: won.Order(), Ticket: 1})
 	d.expect(t, ok, 1, &command.CancelEvent{Confirm: true})
 	d.idle(t, 1)
+	d.expect(t, holdfast.EventNotMovable, 1, &command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: 4})
+	for _, x := range filter(d.model.allEffects(), isMailToLoser) { // their addresses wait for these
+		d.expect(t, ok, 1, &command.AckEffect{Effect: x.id, Result: holdfast.EffectDone, Amount: e.money(0)})
+	}
 
 	for steps := 0; e.shard == d.shards[0].model; steps++ {
 		must(t, "the move has ended", steps < 100, true)

@@ -208,6 +208,7 @@ func (m *model) cancelEvent(e *modelEvent, c *command.CancelEvent) holdfast.Outc
 	case len(e.orders) > 0 && !c.Confirm:
 		return holdfast.ConfirmationRequired
 	}
+	m.takeBackOffers(e)
 	e.spec.Status = eventspec.StatusCancelled
 	e.saleAtEnd = holdfast.SaleClosed
 	m.endSale(e, holdfast.HoldReleased)

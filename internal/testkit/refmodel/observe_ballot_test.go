@@ -65,6 +65,7 @@ func (d *driver) observeBallots(t *dice, m *fsm.Machine, stateView *fsm.StateVie
 			if got != nil {
 				receipts = append(receipts, []byte(got.Receipt))
 				got.Receipt = ""
+				got.Obstacle = 0 // advice, on which no result depends
 				d.seen["entry "+got.State.String()] = true
 			}
 			must(t, "entry of a ballot", got, d.model.entrantView(b, b.entryOf(buyer)))
@@ -177,6 +178,7 @@ func (m *model) entrantView(b *modelBallot, x *modelEntrant) *holdfast.BallotEnt
 		v.State = holdfast.BallotEntered
 	case x.offeredOn == nil:
 		v.State = holdfast.BallotWaiting
+		v.OfferCancelled = x.offerCancelled
 	case h == nil:
 		v.State = holdfast.BallotMissed
 	case h.order != nil:

@@ -429,6 +429,19 @@ func TestBallotOfATour(t *testing.T) {
 	ann.get(s.testFrontend, "/e/rostock/checkout").want(200).wantText("Stalls, row 1, seat 1")
 }
 
+func TestBallotGoesOnWithoutACancelledDate(t *testing.T) {
+	second := pairSpec("rostock")
+	second.Details.Show = "kiel"
+	s := newBallotShop(t, nil, pairSpec("kiel"), second)
+	ann := s.visitor("ann@example.org")
+	s.put(ann, twoTickets, "").want(200)
+	must(t, conn.Of(s.g.client).Send(t.Context(), s.g.event, &command.CancelEvent{}))
+
+	until(t, "the page leads to the other date", func() bool { return ann.get(s.testFrontend, "/e/kiel/ballot").status == 303 })
+	ann.get(s.testFrontend, "/e/kiel/ballot").wantRedirect("/e/rostock/ballot")
+	ann.get(s.testFrontend, "/e/rostock/ballot").want(200).wantText("all dates of your wish are cancelled", "Change my wish")
+}
+
 func TestBallotForHoldersOfACode(t *testing.T) {
 	s := newBallotShop(t, func(spec *eventspec.Spec) { spec.Phases[0].Audience = eventspec.ForCodes }, hallSpec("evening"))
 	s.g.putCode("GOLD", holdfast.CodeTerms{UsesMax: 1})

@@ -971,6 +971,7 @@ components:
           type: object
           required: [event, won]
           description: absent until seats were offered
+        obstacle: {type: string, description: 'Why the entry can get no tickets, however many are free: event_closed, code_invalid or buyer_over_limit. Usually absent.'}
         ballot: {$ref: '#/components/schemas/Ballot'}
       additionalProperties: false
       type: object

@@ -56,6 +56,9 @@ type BallotEntry struct {
 	Won      bool  // the offer is of the draw, and not of returned seats
 	Offer    *Hold // while it can be bought
 	MayLeave bool
+	Obstacle string // why the entry can get no tickets; usually empty
+
+	OfferCancelled bool // it waits again, because the date of its offer was cancelled
 }
 
 // Fact is one line of a description.

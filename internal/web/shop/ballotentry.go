@@ -40,7 +40,9 @@ type BallotEntryResponse struct {
 	Receipt  string               `json:"receipt"`
 	Position int                  `json:"position,omitempty"` // in the order of the draw, from 1
 	Offer    *ballotOfferResponse `json:"offer,omitempty"`    // absent until seats were offered
-	Ballot   BallotResponse       `json:"ballot"`
+	// Why the entry can get no tickets, however many are free: event_closed, code_invalid or buyer_over_limit. Usually absent.
+	Obstacle string         `json:"obstacle,omitempty"`
+	Ballot   BallotResponse `json:"ballot"`
 }
 
 type ballotOfferResponse struct {
@@ -123,6 +125,9 @@ func (s *Service) writeBallotEntry(r *server.Request, e *entrant) error {
 		Receipt:  entry.Receipt,
 		Position: entry.Position,
 		Ballot:   ballot,
+	}
+	if entry.Obstacle != 0 {
+		response.Obstacle = entry.Obstacle.String()
 	}
 	if !entry.Offer.IsZero() {
 		response.Offer = &ballotOfferResponse{entry.Date.Name, entry.Won, holdfast.WallMs(entry.OfferEnds)}

@@ -4,11 +4,14 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/present"
 	"github.com/holdfast-db/holdfast/internal/web/seatwish"
@@ -39,6 +42,9 @@ func (s *Service) ballotPage(p *server.PageRequest) error {
 // writeBallot renders the page. e has no buyer if the visitor is not signed in. refused is what they have just sent in vain,
 // or nil.
 func (s *Service) writeBallot(p *server.PageRequest, e *entrant, refused *EnterBallotRequest) error {
+	if other := s.dateInsteadOfCancelled(p, &e.Ballot); other != "" {
+		return p.SeeOther("/e/" + url.PathEscape(other) + "/ballot" + phaseQuery(p.Request, e.phase))
+	}
 	v := ballotView(p, e)
 	v.Entrant = s.entrantView(p, e, v.Path)
 	if e.Entry != nil {
@@ -54,6 +60,19 @@ func (s *Service) writeBallot(p *server.PageRequest, e *entrant, refused *EnterB
 		v.Refresh = refreshSeconds(&v, p.Now())
 	}
 	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Ballot(w, v) })
+}
+
+// dateInsteadOfCancelled returns the name of a date on which the ballot goes on, if the request's is cancelled. Otherwise "".
+func (s *Service) dateInsteadOfCancelled(p *server.PageRequest, b *holdfast.Ballot) string {
+	goesOn := func(date *eventcache.Event) bool { return date.Spec().Status != eventspec.StatusCancelled }
+	if goesOn(p.Event) {
+		return ""
+	}
+	dates, _ := s.datesOf(p.Context(), b) // without them, the page of the cancelled date is shown
+	if i := slices.IndexFunc(dates, goesOn); i >= 0 {
+		return dates[i].Ref.Name
+	}
+	return ""
 }
 
 // ballotView returns what is the same for all visitors.
@@ -116,7 +135,10 @@ func (s *Service) addEntry(p *server.PageRequest, e *entrant, v *page.BallotView
 		Wish:     describeWish(p.Request, &entry.Wish, e.dates),
 		Position: entry.Position,
 		Won:      entry.Won,
-		MayLeave: isWaiting && !e.Ballot.Ended && e.Ballot.State != holdfast.BallotAbandoned && e.isOfUsualBallot(p.Request),
+		Obstacle: obstacleText(p.Locale, entry),
+
+		OfferCancelled: entry.OfferCancelled,
+		MayLeave:       isWaiting && !e.Ballot.Ended && e.Ballot.State != holdfast.BallotAbandoned && e.isOfUsualBallot(p.Request),
 	}
 	if entry.State != holdfast.BallotOffered && entry.State != holdfast.BallotBought {
 		return nil
@@ -139,6 +161,21 @@ func (s *Service) addEntry(p *server.PageRequest, e *entrant, v *page.BallotView
 	}
 	v.Entry.Offer = present.Hold(onDate, hold)
 	return nil
+}
+
+// obstacleText says why an entry can get no tickets, or returns "".
+func obstacleText(tr *locale.Locale, entry *holdfast.BallotEntry) string {
+	switch {
+	case entry.Obstacle == 0:
+		return ""
+	case !entry.Offer.IsZero():
+		return tr.Text("The date of your tickets was cancelled.")
+	case entry.Obstacle == holdfast.EventClosed:
+		return tr.Text("Your entry cannot get tickets: all dates of your wish are cancelled, or no longer on sale.")
+	case entry.Obstacle == holdfast.CodeInvalid:
+		return tr.Text("Your entry cannot get tickets: its access code or invitation is no longer valid.")
+	}
+	return tr.Text("Your entry cannot get tickets: it asks for more than you may have now.")
 }
 
 // entryFormView returns the form, with the values that were refused, or else those of the entry.

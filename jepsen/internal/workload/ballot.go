@@ -82,7 +82,7 @@ func (b *ballotScript) play(name string) {
 	record := b.verifiedRecord(sealed.Digest)
 	winners := b.compareHolds(b.compareEntries(record), record)
 	b.useOffers(decided, winners)
-	for _, b.event = range b.dates { // this ends the mails to those who have lost
+	for _, b.event = range b.dates {
 		b.send(holdfast.OK, &command.SetSale{State: holdfast.SaleClosed})
 	}
 }
