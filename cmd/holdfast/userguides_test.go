@@ -142,7 +142,7 @@ func TestOrganizerGuides(t *testing.T) {
 	r.follow("organizers/phases.md")
 	r.follow("organizers/ballots.md")
 	mustContain(t, r.run("holdfast ballot show final; holdfast ballot demand final; holdfast event show final"),
-		"Ballot: ballot upcoming, 0 entries", "3d", "North", "1040", "ballot with entries until Mon 2031-02-17 10:00")
+		"Ballot: upcoming; entries: 0", "3d", "North", "1040", "ballot with entries until Mon 2031-02-17 10:00")
 	r.follow("organizers/event-life.md")
 	mustContain(t, r.run("holdfast order list hamlet --state refunded"), order)
 }

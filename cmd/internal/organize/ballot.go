@@ -16,7 +16,7 @@ func init() {
 }
 
 func drawBallotState(w io.Writer, b *organizer.Ballot) {
-	fmt.Fprintf(w, "%s: ballot %s, %d entries\n%s\n", b.Phase, b.State, b.Entries, b.Summary)
+	fmt.Fprintf(w, "%s: %s; entries: %d\n%s\n", b.Phase, b.State, b.Entries, b.Summary)
 	if b.Problem != "" {
 		fmt.Fprintln(w, "!", b.Problem)
 	}

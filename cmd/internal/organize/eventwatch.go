@@ -161,7 +161,7 @@ func drawOverview(w io.Writer, o organizer.Overview) {
 		fmt.Fprintf(w, "! %s. %s %s\n", alert.Title, alert.Text, strings.Join(alert.Orders, " "))
 	}
 	if b := o.Ballot; b != nil {
-		fmt.Fprintf(w, "%s: ballot %s, %d entries, %d winners\n", b.Phase, b.State, b.Entries, b.Winners)
+		fmt.Fprintf(w, "%s: %s; entries: %d, winners: %d\n", b.Phase, b.State, b.Entries, b.Winners)
 	}
 	fmt.Fprintf(w, "%d of %d tickets sold, ", o.Total.NetSold(), o.Capacity())
 	if o.Total.Returned > 0 {
