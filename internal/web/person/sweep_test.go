@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -166,6 +167,12 @@ func TestEntrantsAreFoundAndSwept(t *testing.T) {
 
 	if err := conn.Of(c).Send(ctx, event, &command.SetSale{State: holdfast.SaleClosed}); err != nil {
 		t.Fatal(err)
+	}
+	cluster.Advance(time.Second)
+	outbox, err := conn.AskShard(ctx, c, event.Shard, query.Effects, query.EffectsRequest{})
+	must(t, err)
+	for _, mail := range outbox.Effects { // the addresses are kept until these have left
+		must(t, conn.Of(c).Send(ctx, event, &command.AckEffect{Effect: mail.ID, Result: holdfast.EffectDone, Amount: mail.Amount}))
 	}
 	cluster.Advance(time.Second)
 	if erased, err := (&person.Sweeper{Client: c}).Sweep(ctx); err != nil || erased != 3 {
