@@ -36,8 +36,7 @@ func (s *Service) mailReceipt(r *server.Request, e *entrant) bool {
 	if !s.canMailOffers() {
 		return false
 	}
-	owner := holdfast.EventRef{ID: e.Entry.ID.Event(), Shard: r.Event.Ref.Shard} // the date for which the address is encrypted
-	to, found, err := s.cfg.Persons.Lookup(r.Context(), person.StoreOf(s.cfg.Client), owner, e.Entry.ID)
+	to, found, err := s.cfg.Persons.Lookup(r.Context(), person.StoreOf(s.cfg.Client), r.Event.Ref, e.Entry.ID)
 	if err != nil {
 		s.cfg.Log.Warn("the receipt of a ballot's entry cannot be mailed", "event", r.Event.Ref.ID.String(), "err", err)
 	}
