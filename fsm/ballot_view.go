@@ -15,10 +15,7 @@ import (
 
 // keyOfPhase returns the key of the event's ballot that a request names.
 func (s *state) keyOfPhase(e *event, name string) (eventspec.BallotKey, error) {
-	phase := e.spec.BallotPhaseAt(s.wallMs)
-	if name != "" {
-		phase = slices.IndexFunc(e.spec.Phases, func(p eventspec.Phase) bool { return p.Name == name && p.IsBallot() })
-	}
+	phase := e.spec.BallotPhaseNamed(name, s.wallMs)
 	if phase < 0 {
 		return eventspec.BallotKey{}, &holdfast.Error{Kind: holdfast.NotFound, Field: "phase", Message: "the event has no such ballot"}
 	}

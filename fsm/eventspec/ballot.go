@@ -2,6 +2,7 @@ package eventspec
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -102,4 +103,12 @@ func (s *Spec) validateBallot(field string, i int) error {
 		return nil
 	}
 	return validateBeacon(field+".beacon", &b.Beacon)
+}
+
+// BallotPhaseNamed returns the index of the ballot's phase that has a name, or -1. With no name it is BallotPhaseAt.
+func (s *Spec) BallotPhaseNamed(name string, unixMs int64) int {
+	if name == "" {
+		return s.BallotPhaseAt(unixMs)
+	}
+	return slices.IndexFunc(s.Phases, func(p Phase) bool { return p.Name == name && p.IsBallot() })
 }

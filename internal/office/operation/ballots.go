@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -24,13 +23,10 @@ func (c *Call) hasBallot() bool { return c.Event.Spec.BallotPhaseAt(c.now().Unix
 // ballotPhase returns the index of the phase that a request is about, and the request for the shard.
 func (c *Call) ballotPhase(in *organizer.BallotRequest) (phase int, _ query.BallotRequest, _ error) {
 	spec := &c.Event.Spec
-	phase = spec.BallotPhaseAt(c.now().UnixMilli())
-	if phase < 0 {
+	if !c.hasBallot() {
 		return 0, query.BallotRequest{}, apierror.NotFound("ballot: no phase of this event is one")
 	}
-	if in.Phase != "" {
-		phase = slices.IndexFunc(spec.Phases, func(p eventspec.Phase) bool { return p.Name == in.Phase && p.IsBallot() })
-	}
+	phase = spec.BallotPhaseNamed(in.Phase, c.now().UnixMilli())
 	if phase < 0 {
 		return 0, query.BallotRequest{}, apierror.Invalid("phase", "the event has no ballot called %q", in.Phase)
 	}

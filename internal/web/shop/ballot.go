@@ -93,14 +93,9 @@ func digestOf(b *holdfast.Ballot) string {
 
 // ballotPhase returns the phase that the request's address names, or else that of usualBallot.
 func ballotPhase(r *server.Request) (*eventspec.Phase, error) {
-	name := r.URL.Query().Get("phase")
-	phases := r.Event.Spec().Phases
-	at := slices.IndexFunc(phases, func(p eventspec.Phase) bool { return p.Name == name && p.IsBallot() })
-	if at >= 0 {
-		return &phases[at], nil
-	}
-	if usual := usualBallot(r); usual != nil && name == "" {
-		return usual, nil
+	spec := r.Event.Spec()
+	if at := spec.BallotPhaseNamed(r.URL.Query().Get("phase"), r.Now().UnixMilli()); at >= 0 {
+		return &spec.Phases[at], nil
 	}
 	return nil, apierror.NotFound("ballot")
 }
