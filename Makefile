@@ -16,8 +16,8 @@ test: ## the tests, each in its short form
 e2e: ## the tests with real processes
 	.ci/e2e
 
-soak: ## the long runs: more seeds, larger sizes, more faults
-	.ci/soak
+soak: ## the long runs: more seeds, larger sizes, more faults; some of them: make soak PARTS="fuzz faults"
+	.ci/soak $(PARTS)
 
 race: ## the concurrent packages under the race detector
 	.ci/race all
