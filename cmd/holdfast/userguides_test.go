@@ -125,24 +125,23 @@ func TestOrganizerGuides(t *testing.T) {
 		if strings.Contains(readFile(t, page), "```sh") && !strings.Contains(readFile(t, "userguides_test.go"), call) {
 			t.Errorf("no test runs the commands of %s", page)
 		}
+		if strings.Contains(readFile(t, page), "```yaml") && filepath.Base(page) != "terminal.md" {
+			t.Errorf("%s shows a file instead of a form", page)
+		}
 	}
-	r.follow("organizers/tickets.md", "K7M3QXA", code) // its settings are not used: they need a wallet's keys
+	r.follow("organizers/tickets.md", "K7M3QXA", code)
 	mustContain(t, r.run("head -c 4 tickets.pdf"), "%PDF")
-	r.follow("organizers/transfers.md")
-	mustContain(t, r.run("holdfast event show hamlet -o yaml"), "until_hours_before: 24")
 	r.follow("organizers/door.md", "K7M3QXA", code)
 	r.run("holdfast checkin scan hamlet " + code + "-2 --out")
-	r.follow("organizers/organizer.md")
 	r.follow("organizers/reports.md")
 	r.follow("organizers/callers.md", "K7M3QXA", code)
 	mustContain(t, r.run(show), "ada@example.org", "row B, seat 3")
 	mustContain(t, r.run("echo ada lovelase | holdfast order search"), "hamlet", code, "~Ada")
 	mustContain(t, r.run("holdfast order history hamlet "+code), "Payment received", "Entered", "Mail address changed",
 		"to Stalls, row B, seat 3", "Refund granted", "operator/")
-	r.follow("organizers/phases.md")
-	r.follow("organizers/ballots.md")
+	r.follow("organizers/terminal.md")
+	mustContain(t, r.run("holdfast event show hamlet -o yaml"), "until_hours_before: 24")
 	mustContain(t, r.run("holdfast ballot show final; holdfast ballot demand final; holdfast event show final"),
 		"Ballot: upcoming; entries: 0", "3d", "North", "1040", "ballot with entries until Mon 2031-02-17 10:00")
-	r.follow("organizers/event-life.md")
 	mustContain(t, r.run("holdfast order list hamlet --state refunded"), order)
 }

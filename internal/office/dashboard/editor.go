@@ -334,12 +334,12 @@ func (r *review) listChanges(all []organizer.Difference) {
 }
 
 // paymentAccounts returns the accounts that the events of one of the person's organizations may name.
-func (req *request) paymentAccounts(organization string) (ids []string, _ error) {
+func (req *request) paymentAccounts(organization string) (all []eventform.Option, _ error) {
 	found, err := organizer.ListPaymentAccounts.Call(req.Context(), req.callerFor(organization), organizer.None{})
 	for _, a := range found.Items {
-		ids = append(ids, a.Account)
+		all = append(all, eventform.Option{Value: a.Account, Text: req.AccountName(a)})
 	}
-	return ids, err
+	return all, err
 }
 
 // newEvent shows and handles the form that creates a draft.
@@ -395,7 +395,7 @@ func (d *Dashboard) create(req *request, file eventfile.File, addCheckout bool) 
 		return err
 	}
 	if rule, _ := spec.Currency.Rule(); addCheckout && len(accounts) > 0 && !rule.Unsupported {
-		spec.PaymentRules = eventspec.PaymentRules{Account: accounts[0], Mode: holdfast.ModeLive}
+		spec.PaymentRules = eventspec.PaymentRules{Account: accounts[0].Value, Mode: holdfast.ModeLive}
 		if d.TestMode {
 			spec.PaymentRules.Mode = holdfast.ModeTest
 		}

@@ -85,3 +85,12 @@ func (d *Dashboard) changePayments(req *request, page *paymentsPage) (string, er
 		RequestsPerSecond: uint32(rate),
 	})
 }
+
+// AccountName returns what pages call a payment account. The end of its id tells two accounts of an organization apart.
+func (req *request) AccountName(a organizer.PaymentAccount) string {
+	if a.Source == "site" {
+		return "This site's account"
+	}
+	const shown = 4
+	return "Your account at Stripe, ending in " + a.Account[max(0, len(a.Account)-shown):]
+}

@@ -65,6 +65,9 @@ func (d *Dashboard) publishPage(req *request) error {
 			}
 			r.Problem = "buyers need to know " + strings.Join(labels, ", ")
 		}
+		if r.Check == "payment account" && r.Problem != "" {
+			r.Problem = "buyers could not pay: choose an account and a mode in which this site takes money"
+		}
 		page.Checks = append(page.Checks, check{r.Check, r.Problem, r.Advice, checkSteps[r.Check]})
 	}
 	return req.render("publish", page)

@@ -106,7 +106,7 @@ func checkSeller(s *eventspec.Spec) string {
 	case s.Seller.Name == "" || s.Seller.Address == "" || s.Seller.TaxID == "":
 		return "add the seller's name, address and tax id before the sale: a receipt cannot be changed once it is issued"
 	case s.PaymentRules.AllowInvoices && s.Seller.PayTo == "":
-		return "say where invoices are paid, with seller.pay_to: an invoice cannot be changed once it is issued"
+		return "add to the seller where invoices are paid: an invoice cannot be changed once it is issued"
 	}
 	return ""
 }
@@ -191,7 +191,7 @@ func checkWheelchairSpaces(stored *eventspec.Spec) string {
 	if without == nil {
 		return ""
 	}
-	return "none in " + strings.Join(without, ", ") + ": offer some at every price, with seat_tiers if necessary"
+	return "none in " + strings.Join(without, ", ") + ": offer some at every price"
 }
 
 // checkPrinting returns advice if the font of the PDFs lacks characters of the event's texts.

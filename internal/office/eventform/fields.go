@@ -216,7 +216,7 @@ var currencyCodes = sync.OnceValue(func() []string {
 
 func currencies(*Form) []Option { return optionsOf("", currencyCodes(), strings.ToUpper)[1:] }
 
-func accounts(f *Form) []Option { return optionsOf("None", f.Accounts, strings.Clone) }
+func accounts(f *Form) []Option { return append([]Option{{Text: "None"}}, f.Accounts...) }
 
 func namesOf(list, none string) func(*Form) []Option {
 	return func(f *Form) []Option { return optionsOf(none, f.stored.names(list), strings.Clone) }

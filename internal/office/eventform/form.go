@@ -20,7 +20,7 @@ import (
 // tiers[Stalls].price, so that the name means the same after a colleague has added or removed other entries.
 type Form struct {
 	Step          *Step
-	Accounts      []string          // the payment accounts to choose from
+	Accounts      []Option          // the payment accounts to choose from
 	Organizations []string          // those for which the person may create an event
 	Taken         func(string) bool // reports whether an event has this name; may be nil
 	Picture       []byte            // a new picture, or nil

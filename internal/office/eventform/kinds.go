@@ -20,6 +20,10 @@ const templateDays = 3
 
 // setUpNewEvent fills a new event from its template.
 func setUpNewEvent(f *Form, file object) {
+	if file.text("starts") != "" && file.text(timeZone.key) == "" {
+		f.Fail(timeZone.key, "fill this in")
+		file.set(f.path(timeZone), timeZone.standIn)
+	}
 	kind := f.typed[template.key]
 	if kind != festivalTemplate.Value && kind != tourTemplate.Value {
 		setHall(f, file)

@@ -60,7 +60,7 @@ func TestChecksNameWhatCannotBePrinted(t *testing.T) {
 	do(s, organizer.CreateEvent, organizer.EventFile{File: galaFile + "seller: {name: 劇, address: 場, tax_id: JP1}\ndescription: 能\n"})
 	do(s, organizer.UpdateProfile, organizer.ProfileUpdate{Name: new(strings.Repeat("緑", 100))})
 	advice := fmt.Sprint(do(s, organizer.CheckEvent, organizer.EventRef{Event: "gala"}).Checks)
-	if !strings.Contains(advice, `"劇場緑"`) || !strings.Contains(advice, "seller.pay_to") {
+	if !strings.Contains(advice, `"劇場緑"`) || !strings.Contains(advice, "where invoices are paid") {
 		t.Error(advice)
 	}
 }

@@ -20,8 +20,8 @@ type Kind struct {
 
 // Kinds lists the reports that Open makes.
 var Kinds = []Kind{
-	{"sales", "Sales by tier, price type, way of payment, phase and day, and the money at the payment provider", false},
-	{"tickets", "One line for each ticket, with name, seat, tier, price, fees, tax and payment reference", true},
+	{"sales", "Sales by price category, price type, way of payment, phase and day, and the money at the payment provider", false},
+	{"tickets", "One line for each ticket, with name, seat, category, price, fees, tax and payment reference", true},
 	{"orders", "One line for each order, with name, amounts, refunds and payment reference", true},
 	{"guests", "Names and seats of all valid tickets, in alphabetical order, for the entrance", true},
 }

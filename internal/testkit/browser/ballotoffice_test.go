@@ -32,6 +32,7 @@ func TestServeABallotFromTheEditor(t *testing.T) {
 	o.click(named("phases[#1].ballot"))
 	o.until("the ballot's fields", shows("Entries close"))
 	o.fill("phases[#1].name", "Fans' ballot", "phases[#1].opens", day(-1), "phases[#1].ballot.closes", day(7))
+	o.formForDocs("editor-ballot.png", "phases[")
 	o.press(`[name=add]`, "Who may buy")
 	o.fill("phases[#2].name", "General sale", "phases[#2].opens", day(8))
 	o.press(".save [name=stay]", "The draw, then winners pay")

@@ -35,7 +35,7 @@ func figuresOf(m *fsm.Machine) []int64 {
 	e := m.Events()[0]
 	queue, _ := m.Queue(e.ID)
 	n := e.Total
-	all := []int64{int64(e.Revision), int64(n.Sold), m.Ledger(e.ID).NetSales, int64(e.Orders),
+	all := []int64{int64(n.Sold), m.Ledger(e.ID).NetSales, int64(e.Orders),
 		int64(n.Held + n.Paying), int64(n.Free), int64(queue.Tail - queue.CalledUpTo)}
 	for i, n := range e.Tiers {
 		if n.Capacity() == 0 {

@@ -144,6 +144,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 		o.fill(fmt.Sprintf("dates[#%d].starts", n), day(90+n, "19:30"))
 	}
 	o.look("2-dates")
+	o.formForDocs("editor-dates.png", "dates[")
 	o.press("#continue", "456 places")
 	o.look("3-hall")
 	o.press("#continue", "Price types")
@@ -153,6 +154,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.fill("seller.name", "City Theatre Ltd", "seller.address", "1 Market Street, London", "seller.tax_id",
 		"GB123456789")
 	o.look("4-prices")
+	o.formForDocs("editor-seller.png", "seller.")
 	o.press("#continue", "Add an allocation")
 
 	clicks = o.clicks

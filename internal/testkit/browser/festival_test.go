@@ -56,6 +56,7 @@ func TestAFestivalFromTheEditorToItsThirdDay(t *testing.T) {
 	o.click(`[value=festival]`)
 	o.look("festival-new")
 	o.press("#continue", "The draft is created")
+	o.formForDocs("editor-days.png", "days[")
 	o.fill("days["+day(1)+"].capacity", "5")
 	o.look("festival-days")
 	o.press("#continue", "places")
@@ -63,6 +64,8 @@ func TestAFestivalFromTheEditorToItsThirdDay(t *testing.T) {
 	o.look("festival-prices")
 	o.press(`.steps a[href$="/checkout"]`, "Entrances")
 	o.look("festival-entrances")
+	o.formForDocs("editor-entrances.png", "entrances[")
+	o.formForDocs("editor-transfers.png", "transfers.")
 	o.press(`.steps a[href$="/publish"]`, "Publish")
 	o.press("[name=open]", "published and on sale")
 

@@ -138,6 +138,21 @@ func (v *tab) picture(selector string) image.Image {
 	return picture
 }
 
+// formForDocs writes a picture of the editor's card that has an input whose name begins as given, if -pictures is set.
+func (v *tab) formForDocs(file, input string) {
+	v.t.Helper()
+	if *pictures == "" {
+		return
+	}
+	card := fmt.Sprintf(".card:has([name^=%q])", input)
+	screen := v.picture(card).(interface {
+		SubImage(image.Rectangle) image.Image
+	})
+	box := eval[[4]int](v, fmt.Sprintf(
+		"(r => [r.left, r.top, r.right, r.bottom].map(Math.round))(document.querySelector(%q).getBoundingClientRect())", card))
+	writePicture(v.t, file, screen.SubImage(image.Rect(box[0], box[1], box[2], box[3])))
+}
+
 // sideBySide puts pictures of equal height in a row.
 func sideBySide(pages []image.Image) image.Image {
 	const gap = 16
@@ -157,7 +172,7 @@ func sideBySide(pages []image.Image) image.Image {
 func writePicture(t *testing.T, name string, picture image.Image) {
 	t.Helper()
 	small := image.NewPaletted(picture.Bounds(), commonColours(picture))
-	draw.Draw(small, small.Bounds(), picture, image.Point{}, draw.Src)
+	draw.Draw(small, small.Bounds(), picture, picture.Bounds().Min, draw.Src)
 	var file bytes.Buffer
 	must(t, (&png.Encoder{CompressionLevel: png.BestCompression}).Encode(&file, small))
 	must(t, os.WriteFile(filepath.Join(*pictures, name), file.Bytes(), 0o644))

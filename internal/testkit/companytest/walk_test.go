@@ -24,8 +24,9 @@ import (
 )
 
 // Visitors, buyers and staff in each role follow every link and press every button that they are shown. No answer may be
-// a server error, and none may say that there is no such thing or that the person may not do it. A new page needs no
-// edit here. The short form tries most links and buttons for one event and one order, and the long form for all.
+// a server error, and none may say that there is no such thing or that the person may not do it, or use a programmer's
+// words. A new page needs no edit here. The short form tries most links and buttons for one event and one order, and
+// the long form for all.
 func TestEveryoneFollowsEveryLinkAndButton(t *testing.T) {
 	t.Parallel()
 	s := New(t, Small)
@@ -190,6 +191,11 @@ var (
 	// deadEnd matches what a page says if the link or button that led to it should not have been there.
 	deadEnd = regexp.MustCompile(`(?i)there is no such|has no waitlist|role does not allow|role may not|form is too old|` +
 		`something went wrong|internal error`)
+	// programmersWord matches words of our code, names of fields and ids of the provider, which all have an underscore,
+	// and times that are written for programs.
+	programmersWord = regexp.MustCompile(`(?i)\b(revision|shards?|frontends?|log index|tiers?|[a-z]+_[a-z_]+|\d+T\d\d:\d\d)\b`)
+	// forProgrammers matches the pages that show or explain a file, or what must be typed into the provider's pages.
+	forProgrammers = regexp.MustCompile(`/(file|plan|organization/payments)$`)
 )
 
 // kindOf returns the same text for actions that need not both be tried, and "" for one that is left out.
@@ -305,6 +311,9 @@ func (w *walker) take(s step) *page {
 		from := cmp.Or(s.from, s.to).Path
 		w.Errorf("%s: %q on %s leads to %s %s: %d %s %.300s", w.name, s.text, from, s.method, s.to.Path, p.status,
 			deadEnd.FindString(p.text), p.text)
+	}
+	if word := programmersWord.FindString(p.text); word != "" && !forProgrammers.MatchString(p.url.Path) {
+		w.Errorf("%s: %s says %q", w.name, p.url.Path, word)
 	}
 	return p
 }
