@@ -211,7 +211,8 @@ func (m *Machine) sealEntry(b *ballot, dates []*event, slot uint32) {
 // continueDraw gives the next positions to entries, and to each the best seats of the sealed halls that fit its wish.
 func (m *Machine) continueDraw(b *ballot) {
 	search := entrySearch{machine: m, ballot: b}
-	for i, date := range m.sealedEvents(b) {
+	dates := m.sealedEvents(b)
+	for i, date := range dates {
 		search.addDate(date, b.halls[i])
 	}
 	seed := b.seed()
@@ -224,6 +225,10 @@ func (m *Machine) continueDraw(b *ballot) {
 		*b.order.Edit(index) = slot
 		b.entries.Edit(slot).Position = index + 1
 		search.steps += entrySteps
+		if m.state.restoreEpoch != 0 {
+			m.creditRecoveredOrder(b, slot, dates...)
+			search.steps += lookupSteps * len(dates)
+		}
 		if !b.entries.At(slot).Excluded {
 			search.award(index)
 		}

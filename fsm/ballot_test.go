@@ -470,3 +470,13 @@ func TestDateDoesNotCallAnOffloadedBallotEmpty(t *testing.T) {
 		t.Errorf("the other date shows %+v, %v", b, err)
 	}
 }
+
+func TestARefusedMoveNamesTheBallot(t *testing.T) {
+	s := newBallotShard(t)
+	s.enterMany(1, rowOfLeft)
+	s.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
+	s.must(holdfast.EventNotMovable, &command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: 4})
+	if text := holdfast.EventNotMovable.Error(); !strings.Contains(text, "ballot") {
+		t.Errorf("the refusal says: %s", text)
+	}
+}

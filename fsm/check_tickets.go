@@ -148,7 +148,7 @@ func (c *checker) checkSaleKindOf(o *orderRecord, h *holdRecord, details *orderD
 		wrong = "an open invoice that cannot be open"
 	case o.Kind == holdfast.SoldComplimentary && details.Quote.TotalMinor != 0:
 		wrong = "a total above 0"
-	case o.Kind.AtCounter() && worth+paidBack != details.Quote.TotalMinor:
+	case o.Kind.WayAtCounter() != 0 && worth+paidBack != details.Quote.TotalMinor:
 		wrong = "refunds that no cashier has paid out, and that are not due"
 	default:
 		return

@@ -224,6 +224,7 @@ func (m *Machine) verdictOf(e *event, c *command.Scan, atMs int64) (holdfast.Ver
 	o := m.state.orders.At(order)
 	details := m.state.detailsOf(o)
 	at := holdfast.ScanSetting{Out: c.Out, Vouchers: c.Vouchers, Admits: e.spec.Admitted(c.Door), Day: e.dayEnds.DayAt(atMs)}
+	at.UnknownDoor = c.OfflineMs == 0 && e.spec.IsUnknownDoor(c.Door) // offline, the guest has entered by the name of that time
 	t := m.state.doorTicket(o, &details, int(c.Ticket.Number)-1, m.state.tickets.At(slot))
 	switch v := t.Verdict(c.Ticket, at); {
 	case v == holdfast.ScanUnknown:
@@ -562,7 +563,7 @@ func (x *scanRecord) read(f *frame.Reader) {
 	x.GivenUp = f.Bool()
 	x.DoorBytes = f.U8()
 	if x.DoorBytes > holdfast.DoorBytesMax || x.Verdict == 0 || x.Verdict == holdfast.ScanInvalid ||
-		x.Verdict > holdfast.ScanWrongDoor {
+		x.Verdict > holdfast.ScanUnknownDoor {
 		f.Fail("a scan with the verdict %d and a door of %d bytes", x.Verdict, x.DoorBytes)
 		x.DoorBytes = 0
 	}

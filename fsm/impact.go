@@ -33,6 +33,7 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 	text("venue.address", was.Venue.Address, now.Venue.Address, holdfast.NotificationVenueChanged)
 	text("venue.time_zone", old.TimeZone.Name, next.TimeZone.Name, holdfast.NotificationVenueChanged)
 	add(timeChanges(was.Doors, now.Doors), "doors", holdfast.NotificationEventChanged, "the doors open at another time")
+	add(timeChanges(was.Starts, now.Starts), "starts", holdfast.NotificationEventChanged, "the event starts at another time")
 	add(timeChanges(was.Ends, now.Ends), "ends", holdfast.NotificationEventChanged, "the event ends at another time")
 	for _, name := range was.Performers {
 		add(!slices.Contains(now.Performers, name), "performers", holdfast.NotificationEventChanged,
@@ -63,6 +64,8 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 		if soldTiers[i] {
 			text(field, t.Name, next.Tiers[i].Name, 0)
 			add(losesDay(old, next, i), "days", holdfast.NotificationEventChanged, "%q is for other days or times", t.Name)
+			add(t.Days != 0 && next.Tiers[i].Days == 0 && !t.Extra && len(next.Days) > 1, "days", 0,
+				"%q becomes a pass for all days, also for those who have bought it", t.Name)
 		}
 	}
 	for i, t := range old.Prices.Types {

@@ -155,7 +155,34 @@ func (m *Machine) recoverPurchase(e *event, c *command.ReportUnmatchedPayment) b
 	payment := m.addPayment(p)
 	m.attachRef(payment, c.Payment)
 	m.sellCaptured(e, slot, payment)
+	m.creditEntryOf(e, bought.buyer)
 	return true
+}
+
+// creditEntryOf is creditRecoveredOrder for the buyer's entries in the event's ballots that have their positions.
+func (m *Machine) creditEntryOf(e *event, buyer holdfast.BuyerID) {
+	for _, b := range m.state.ballotsOfShow(e) {
+		if slot := b.entries.findBuyer(buyer); slot != 0 && b.entries.At(slot).Position != 0 {
+			m.creditRecoveredOrder(b, slot, e)
+		}
+	}
+}
+
+// creditRecoveredOrder notes that a waiting entry has had its offer, if recoverPurchase has made its order on one of the
+// dates. The entrant is then neither told that they have lost, nor offered more seats.
+func (m *Machine) creditRecoveredOrder(b *ballot, slot uint32, dates ...*event) {
+	for _, date := range dates {
+		if b.entries.At(slot).State != entryWaiting {
+			return
+		}
+		hold := m.findHold(b.entries.At(slot).ID.BallotOffer(date.id))
+		if hold != 0 && m.state.holds.At(hold).State == holdfast.HoldSold {
+			entry := b.entries.Edit(slot)
+			entry.State = entryOffered
+			entry.Date = date.id
+			b.offers++
+		}
+	}
 }
 
 // holdPurchase creates a hold with the purchase's units, which must be free, and returns its slot.

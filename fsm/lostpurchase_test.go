@@ -130,3 +130,54 @@ func TestLatePaymentBuysSeatsWhileSuspended(t *testing.T) {
 		Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_late"})
 	equal(t, "order", s.orderOf(r.Hold.Order()).State, holdfast.OrderPaid)
 }
+
+// The frontends delete the copy of a rehearsal that the restore has interrupted.
+func TestSalesStaySuspendedWhenAnEventLeavesTheShard(t *testing.T) {
+	s := newCheckout(t, func(spec *eventspec.Spec) { spec.Organization = eventspec.RehearsalOrganization })
+	s.must(holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 1})
+	s.must(holdfast.OK, &command.DeleteEvent{})
+	_, suspended := s.m.RestoreEpoch()
+	equal(t, "suspended", suspended, true)
+}
+
+// The backup is from between the seal and the draw, or from before an offer of returned seats.
+func TestAnEntrantWhoseOrderIsMadeAgainHasBought(t *testing.T) {
+	for _, isDrawn := range []bool{false, true} {
+		start := func() *shard {
+			s := newBallotShard(t, func(spec *eventspec.Spec) {
+				spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct"}
+			})
+			s.enterMany(5, rowOfLeft)
+			s.seal()
+			return s
+		}
+		lost := start()
+		lost.decide()
+		order := lost.byPosition(5)
+		lost.must(holdfast.OK, &command.Release{Hold: lost.ballotStatus(order[0]).Entry.Offer, Buyer: entrant(order[0])})
+		buyer := order[2]
+		h, _ := lost.m.Hold(lost.ballotStatus(buyer).Entry.Offer)
+		r := command.Result{Hold: h.ID, Amount: h.Amount}
+		pay := begin(r, 1)
+		pay.Buyer = entrant(buyer)
+		lost.must(holdfast.OK, pay)
+		lost.must(holdfast.OK, paidBy(r, 1, "pi_lost"))
+
+		s := start()
+		if isDrawn {
+			s.decide()
+		}
+		s.must(holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 1})
+		s.must(holdfast.OK, &command.ReportUnmatchedPayment{Hold: h.ID, Attempt: 1, Amount: h.Amount, Captured: true,
+			Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_lost", Purchase: lost.m.Purchase(h.ID.Order())})
+		s.must(holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 1, Reconciled: true})
+		s.decide()
+		s.wait(500)
+		equal(t, "the buyer's entry", s.entryStates(buyer), "bought")
+		for _, mail := range s.mailsFor(holdfast.NotificationBallotLost) {
+			if mail.Hold == entryID(buyer) && !isDrawn {
+				t.Error("the buyer is told that they have lost")
+			}
+		}
+	}
+}

@@ -108,6 +108,7 @@ func (m *Machine) dropEvents(dropped ...*event) {
 	old := m.state
 	others := slices.DeleteFunc(slices.Clone(old.events), func(e *event) bool { return slices.Contains(dropped, e) })
 	m.state = old.withoutEvents()
+	m.state.pausedAfterRestore = old.pausedAfterRestore
 	m.state.audit = old.audit
 	m.state.moves = old.moves
 	m.state.subscribers = old.subscribers

@@ -216,19 +216,25 @@ func (m *Machine) voidMovedTickets(order uint32, tickets ticketSet, returnSeats 
 // shareDispute suspends the tickets that an order has paid for on other dates while its payment is disputed, and makes
 // them valid again afterwards.
 func (m *Machine) shareDispute(payer uint32, kind changeKind) {
-	o := m.state.orders.At(payer)
-	h := m.state.holds.At(o.Hold)
-	links, _ := m.state.events[h.Event].movesOf(h.ID.Order())
-	for _, link := range links {
-		slot := m.findHold(link.Other.Hold())
-		invariant.Require(slot != 0, "an order with moved tickets is not in memory")
-		order := m.state.holds.At(slot).Order
+	for _, order := range m.ordersPaidBy(payer) {
 		m.editDetails(order).PayerDisputed = m.state.isDisputed(m.state.orders.At(payer))
 		m.record(order, kind.withoutMail().of(0, 0)) // the payer's buyer has the mail
 		if kind.options&mailsFriends != 0 {
 			m.mailHolders(order, kind.topic, ^ticketSet(0))
 		}
 	}
+}
+
+// ordersPaidBy returns the slots of the orders on other dates that have got tickets of an order that has paid.
+func (m *Machine) ordersPaidBy(payer uint32) (orders []uint32) {
+	h := m.state.holds.At(m.state.orders.At(payer).Hold)
+	links, _ := m.state.events[h.Event].movesOf(h.ID.Order())
+	for _, link := range links {
+		slot := m.findHold(link.Other.Hold())
+		invariant.Require(slot != 0, "an order with moved tickets is not in memory")
+		orders = append(orders, m.state.holds.At(slot).Order)
+	}
+	return orders
 }
 
 // ownTickets returns the tickets of an order that are neither refunded nor moved to another date.

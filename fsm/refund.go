@@ -33,7 +33,7 @@ func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 		toBlock = claim.selected
 	}
 	toBlock &^= m.state.detailsOf(m.state.orders.At(claim.named)).Returned
-	paidOut := payoutOf(c, m.state.orders.At(plan.order))
+	paidOut := m.state.payoutOf(c, m.state.orders.At(plan.order))
 	m.applyRefund(&plan, paidOut.isManual())
 	if paidOut.isManual() && claim.settlesDue(c, payer) {
 		m.settleManualRefundDue(&plan)
@@ -80,12 +80,14 @@ type payout struct {
 
 func (p payout) isManual() bool { return p.way != 0 }
 
-// payoutOf returns the payout of a refund. Money that was taken at the counter always goes back by hand.
-func payoutOf(c *command.Refund, o *orderRecord) payout {
-	if !c.IsManual() && !o.Kind.AtCounter() {
+// payoutOf returns the payout of a refund. Money that staff have taken always goes back by hand: in the way in which it came,
+// unless the command names another.
+func (s *state) payoutOf(c *command.Refund, o *orderRecord) payout {
+	came := cmp.Or(o.Kind.WayAtCounter(), s.detailsOf(o).InvoiceWay)
+	if !c.IsManual() && came == 0 {
 		return payout{}
 	}
-	way := cmp.Or(c.Way, o.Kind.UsualWay())
+	way := cmp.Or(c.Way, came, holdfast.ByTransfer)
 	return payout{way, cmp.Or(c.ManualReference, way.String())}
 }
 
@@ -146,7 +148,7 @@ func (m *Machine) claimRefund(c *command.Refund) (claim RefundClaim, _ holdfast.
 func (m *Machine) checkClaim(c *command.Refund, claim *RefundClaim, payer uint32) (plan refundPlan, _ holdfast.Outcome) {
 	amount := c.Amount.AmountMinor
 	o := m.state.orders.At(payer)
-	manual := payoutOf(c, o).isManual()
+	manual := m.state.payoutOf(c, o).isManual()
 	details := m.state.detailsOf(o)
 	switch {
 	case o.State == holdfast.OrderCancelled, o.State == holdfast.OrderUnpaid && (manual || amount != 0),
@@ -255,6 +257,7 @@ func (m *Machine) refundInFull(named uint32, tickets ticketSet, returnSeats bool
 	if o.Payment == 0 && plan.owed > 0 && wasPaid {
 		details.ManualRefundDue += plan.owed
 		details.RefundUnsent |= plan.tickets
+		m.editDetails(named).PayerOwes = named != order
 	}
 	m.finishRefund(&plan, returnSeats)
 	return plan
@@ -291,6 +294,7 @@ func (m *Machine) PreviewClaim(c *command.Refund, claim *RefundClaim) holdfast.R
 		Inside:    claim.inside.numbers(),
 		PassedOn:  claim.passedOn.numbers(),
 		KeptMinor: plan.kept,
+		PaidOut:   m.state.payoutOf(c, m.state.orders.At(plan.order)).way,
 		Currency:  e.spec.Currency,
 	}
 }
@@ -495,6 +499,9 @@ func (m *Machine) settleManualRefundDue(plan *refundPlan) {
 		plan.tickets = plan.tickets | details.RefundUnsent
 		details.ManualRefundDue = 0
 		details.RefundUnsent = 0
+		for _, moved := range m.ordersPaidBy(plan.order) {
+			m.editDetails(moved).PayerOwes = false
+		}
 	}
 }
 

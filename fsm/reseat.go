@@ -64,6 +64,9 @@ func (m *Machine) fillReseatResult(c *command.ReseatOrder, outcome holdfast.Outc
 	e := m.event(c.Event)
 	if outcome == holdfast.SeatTaken && e != nil && e.validSeats(c.From) && e.validSeats(c.To) {
 		r.Unavailable = append(r.Unavailable, e.takenDestinations(c)...)
+		if e.units.CheckDays(c.To, c.From) != holdfast.OK {
+			r.Reason = "a day of the new tickets has no places left"
+		}
 	}
 }
 

@@ -244,11 +244,12 @@ func (m *Machine) checkDetails(e *event, u *update) *explanation {
 	switch {
 	case !timeChanges(e.spec.Details.Starts, u.next.Details.Starts):
 		return nil
+	case e.spec.KeepsADay(&u.next) && u.next.Details.Starts.UnixMs != e.spec.Postponed.FromMs:
+		return nil // a festival gains or loses a day, or hours
 	case e.spec.Postponed.FromMs != 0:
-		return conflict("starts", `the event was postponed: write its new date into the file, or use "event postpone"`)
+		return conflict("starts", "the event was postponed: keep its new date, also in its file, or postpone it again")
 	case len(e.orders) > 0:
-		return conflict("starts", `buyers have tickets for another date: "event postpone" changes it and tells them; `+
-			"the file must then have the new date too")
+		return conflict("starts", "buyers have tickets for another date: postpone the event, which tells them")
 	}
 	return nil
 }

@@ -165,8 +165,8 @@ type RefundPreview struct {
 	Inside   []string     `json:"inside,omitempty"`
 	PassedOn []string     `json:"passed_on,omitempty"`
 	Parts    []RefundPart `json:"parts"` // they add up to the amount
-	// The kind of the order that has paid, such as payment or cash. For tickets from another date that is the earlier order.
-	PaidBy string `json:"paid_by"`
+	// How staff pay the money out. It is empty if the provider does, or if an invoice is lowered.
+	PaidOut string `json:"paid_out,omitempty" jsonschema:"enum=cash,enum=card,enum=transfer"`
 }
 
 // RefundPart is a part of a refund's amount.

@@ -74,13 +74,18 @@ type Door struct {
 
 func (l *List) settingOf(door Door) holdfast.ScanSetting {
 	at := holdfast.ScanSetting{Out: door.Out, Vouchers: door.Vouchers, Day: l.dayEnds.DayAt(door.At.UnixMilli())}
+	isListed := false
 	for _, entrance := range l.entrances {
+		isThis := strings.EqualFold(entrance.Name, strings.TrimSpace(door.Name))
+		isListed = isListed || isThis
+		at.UnknownDoor = at.UnknownDoor || len(entrance.Tiers) > 0
 		for _, tier := range entrance.Tiers {
-			if strings.EqualFold(entrance.Name, strings.TrimSpace(door.Name)) {
+			if isThis {
 				at.Admits = at.Admits.With(holdfast.TierIndex(tier))
 			}
 		}
 	}
+	at.UnknownDoor = at.UnknownDoor && !isListed
 	return at
 }
 

@@ -203,6 +203,7 @@ func TestListKnowsDaysAndEntrances(t *testing.T) {
 		hours time.Duration
 		want  holdfast.Verdict
 	}{
+		{pass, "Old name", 0, holdfast.ScanUnknownDoor},
 		{pass, "Gate", 0, holdfast.ScanWelcome},
 		{saturday, "Gate", 0, holdfast.ScanWrongDay},
 		{pass, "camp site", 1, holdfast.ScanWrongDoor},

@@ -241,6 +241,15 @@ func TestSuspensionIsShownAndResumed(t *testing.T) {
 	c := testcluster.New(t, testcluster.Config{Shards: 2, Loopback: true})
 	s := newPaidShellOn(&shell{t: t, cluster: c, endpoints: strings.Join(c.Endpoints(), ",")})
 	s.buy("ada", "Stalls/A/2")
+	// The copy of a rehearsal has an account of its own, and has taken no money.
+	paid, err := s.client.Event(t.Context(), s.event)
+	must(t, err)
+	copied := paid.Spec.WithoutRemoved()
+	copied.Name = "rehearsal-1"
+	copied.Details.Show = ""
+	copied.Organization = eventspec.RehearsalOrganization
+	copied.PaymentRules.Account = "acct_rehearsal"
+	c.LoadEvent(copied)
 	for shard := range holdfast.ShardID(2) {
 		must(t, admin.Of(s.client).SetRestoreEpoch(t.Context(), shard+1, 2, false))
 	}
@@ -265,7 +274,7 @@ func TestSuspensionIsShownAndResumed(t *testing.T) {
 	s.exits(exitUsage, "payments", "resume")
 	resume := append([]string{"payments", "resume"}, s.reconcile("paid")[3:]...)
 	mustContain(t, s.must(resume...), "shard 1 sells again", "shard 2 sells again")
-	mustContain(t, s.must(resume...), "no shard was resumed")
+	mustContain(t, s.must(resume...), "no shard is suspended")
 	s.settle() // the capture from before the restore needs no retry
 	s.buy("bob", "Stalls/A/4")
 	s.must("payments", "status")

@@ -114,13 +114,31 @@ func (s *Spec) EndedTiers(ms int64) (tiers holdfast.TierSet) {
 // Admitted returns the tiers that an entrance is for. It is empty if the event does not list the entrance, or has no
 // rule for it. The case of letters does not matter.
 func (s *Spec) Admitted(entrance string) (tiers holdfast.TierSet) {
-	at := slices.IndexFunc(s.Entrances, func(name string) bool { return strings.EqualFold(name, entrance) })
+	at := s.entranceNamed(entrance)
 	for i := 0; at >= 0 && i < len(s.Tiers); i++ {
 		if s.Tiers[i].Entrances>>at&1 != 0 {
 			tiers = tiers.With(holdfast.TierIndex(i))
 		}
 	}
 	return tiers
+}
+
+func (s *Spec) entranceNamed(name string) int {
+	return slices.IndexFunc(s.Entrances, func(listed string) bool { return strings.EqualFold(listed, name) })
+}
+
+// IsUnknownDoor reports whether some entrance is for certain tiers, and the door is not one of the entrances.
+func (s *Spec) IsUnknownDoor(door string) bool {
+	return s.entranceNamed(door) < 0 && slices.ContainsFunc(s.Tiers, func(t Tier) bool { return t.Entrances != 0 })
+}
+
+// KeepsADay reports whether next lists a day that overlaps one of the event's days.
+func (s *Spec) KeepsADay(next *Spec) bool {
+	return slices.ContainsFunc(s.Days, func(was Day) bool {
+		return slices.ContainsFunc(next.Days, func(day Day) bool {
+			return day.Starts.UnixMs < was.Ends.UnixMs && was.Starts.UnixMs < day.Ends.UnixMs
+		})
+	})
 }
 
 // AdmittedNames returns the names of the tiers that Admitted returns.

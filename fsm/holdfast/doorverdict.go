@@ -32,11 +32,13 @@ const (
 	ScanInvalid   Verdict = 17
 	ScanWrongDay  Verdict = 18 // the ticket is for other days of the event
 	ScanWrongDoor Verdict = 19 // the door is for other tickets or extras
+	// ScanUnknownDoor: the event has entrances for certain tickets, and the door is none of its entrances, as after a renaming.
+	ScanUnknownDoor Verdict = 20
 )
 
 var verdictNames = []string{"", "welcome", "goodbye", "already_in", "not_in", "unknown", "wrong_event", "event_over",
 	"voucher", "not_voucher", "passed_on", "replaced", "refunded", "unpaid", "disputed", "cancelled", "on_resale",
-	"invalid", "wrong_day", "wrong_door"}
+	"invalid", "wrong_day", "wrong_door", "unknown_door"}
 
 func (v Verdict) String() string { return enumName(verdictNames, "verdict_", uint8(v)) }
 
@@ -91,6 +93,8 @@ type ScanSetting struct {
 	Vouchers bool    // the door takes vouchers instead of tickets
 	Admits   TierSet // unless it is empty, the door takes just these tickets and vouchers, whatever Vouchers says
 	Day      int     // see DayEnds.DayAt
+	// UnknownDoor says that it is not known what the door admits: see ScanUnknownDoor.
+	UnknownDoor bool
 }
 
 // Verdict decides a scan of this ticket. code has the ticket's Order and Number. The caller checks that the event is the
@@ -99,6 +103,8 @@ func (t *DoorTicket) Verdict(code TicketRef, at ScanSetting) Verdict {
 	switch {
 	case !code.ByHand() && (code.Check != t.Ref.Check || code.Version > t.Ref.Version):
 		return ScanUnknown
+	case at.UnknownDoor && !at.Out:
+		return ScanUnknownDoor
 	case at.Admits == 0 && t.Extra && !at.Vouchers:
 		return ScanVoucher
 	case at.Admits == 0 && !t.Extra && at.Vouchers:

@@ -123,6 +123,7 @@ type RefundPreview struct {
 	Entry     LedgerEntry
 	Tickets   []TicketNumber `cbor:",omitzero"` // the tickets that would be refunded
 	KeptMinor int64          `cbor:",omitzero"` // what the organizer would keep of them
+	PaidOut   PaymentWay     `cbor:",omitzero"` // how staff would pay the money out; 0 if they would not
 	// Of those tickets, Used have entered, so the refund needs command.Refund.EvenIfUsed. The guests of Inside have not left,
 	// so their seats would be blocked. Friends hold those of PassedOn.
 	Used, Inside, PassedOn []TicketNumber `cbor:",omitempty"`

@@ -35,6 +35,8 @@ type Order struct {
 	// several times, the order that paid for it lists each step.
 	PaidBy  *DateMove  `cbor:",omitempty"`
 	MovedTo []DateMove `cbor:",omitempty"`
+	// PayerOwes says that staff have yet to pay out this order's refund, which the Ledger of PaidBy has as owed.
+	PayerOwes bool `cbor:",omitzero"`
 	// Cashier names the user or operator who sold the order, as the audit log does. It is empty for a sale in the shop.
 	Cashier string `cbor:",omitzero"`
 	// InvoiceOpen is true until the order's invoice is paid or cancelled. The tickets are valid meanwhile.
@@ -130,9 +132,6 @@ func (k SaleKind) Valid() bool { return k >= SoldByPayment && k <= SoldByMove }
 // ByStaff reports whether only staff can sell in this way. The payment provider has no part in such a sale.
 func (k SaleKind) ByStaff() bool { return k >= SoldByInvoice && k <= SoldComplimentary }
 
-// AtCounter reports whether a cashier takes the money, and pays out its refunds.
-func (k SaleKind) AtCounter() bool { return k == SoldForCash || k == SoldByCard }
-
 // ParseStaffSaleKind reads the name of a way in which staff can sell. Its error is of kind Invalid, for the field "by".
 func ParseStaffSaleKind(name string) (SaleKind, error) {
 	if i := slices.Index(saleKindNames, name); i > 0 && SaleKind(i).ByStaff() {
@@ -168,15 +167,15 @@ func ParsePaymentWay(name string) (PaymentWay, error) {
 		Message: fmt.Sprintf("%.40q is no way of payment: use cash, card or transfer", name)}
 }
 
-// UsualWay returns how staff pay out a refund of such a sale, unless they say otherwise.
-func (k SaleKind) UsualWay() PaymentWay {
+// WayAtCounter returns how a cashier has taken the money of such a sale, or 0 if none has.
+func (k SaleKind) WayAtCounter() PaymentWay {
 	switch k {
 	case SoldForCash:
 		return InCash
 	case SoldByCard:
 		return ByCard
 	}
-	return ByTransfer
+	return 0
 }
 
 // StaffBuyer returns the buyer of a hold that staff have made for a customer. Each such hold has a buyer of its own.

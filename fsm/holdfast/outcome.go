@@ -59,7 +59,7 @@ const (
 	// names. During the move, that can be the same shard again.
 	EventMoved Outcome = 180
 	// EventNotMovable: the event cannot move to another shard, because its sale is open, refunds are outstanding, it has
-	// more than 250,000 holds and orders, or its show has other dates.
+	// more than 250,000 holds and orders, its ballot has entries that can still get seats, or its show has other dates.
 	EventNotMovable Outcome = 181
 	// EventOffloaded: the event is finished and has left the nodes' memory. The command was not executed. The leader
 	// now reloads the event, and the Go client repeats the command with the same id.
@@ -390,7 +390,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 	},
 	EventNotMovable: {
 		"event_not_movable",
-		"the sale is open, refunds are outstanding, the event has more than 250,000 orders, or it is one of several dates of a show, which stay on their shard; nothing was changed: pause the sale, and see holdfast payments status",
+		"the sale is open, refunds are outstanding, the event has a ballot with entries or more than 250,000 orders, or it is one of several dates of a show, which stay on their shard; nothing was changed: pause the sale, and see holdfast payments status",
 	},
 	EventOffloaded: {
 		"event_offloaded",
@@ -583,7 +583,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 	},
 	InvoiceRefused: {"invoice_refused", "the event does not allow sale by invoice; nothing was sold"},
 	OrderUnknown:   {"order_unknown", "the order does not exist"},
-	OrderNotPaid:   {"order_not_paid", "the order has no captured payment to refund; nothing was refunded"},
+	OrderNotPaid:   {"order_not_paid", "the order is not paid yet, so no money can go back; nothing was refunded"},
 	DisputesFull: {
 		"disputes_full",
 		"the payment has too many disputes; this one was not recorded: refund the order if the bank takes the money",

@@ -241,7 +241,7 @@ func (t *Tally) AddOrder(o *holdfast.Order, dayOf func(ms int64) string) {
 	soldAtMs := holdfast.WallMs(o.SoldAt)
 	sold := 0
 	saleKind := groupNamed(&t.SaleKinds, o.SaleKind.String())
-	for _, entry := range o.Entries {
+	for _, entry := range RevenueEntries(o) {
 		if len(entry.Parts) == 0 {
 			continue
 		}
@@ -292,6 +292,38 @@ func (t *Tally) AddOrder(o *holdfast.Order, dayOf func(ms int64) string) {
 	if o.State == holdfast.OrderUnpaid {
 		t.Problems.UnpaidOrders.Add(o.ID)
 	}
+}
+
+// RevenueEntries returns an order's ledger as reports count it. The ledger books money that went back without a ticket as a
+// discount. Here it takes the prices first and then the fees, so that the fees of an order never exceed its revenue. The
+// caller must not change the result.
+func RevenueEntries(o *holdfast.Order) []holdfast.LedgerEntry {
+	var entries []holdfast.LedgerEntry
+	var prices, fromFees int64 // so far
+	for i, entry := range o.Entries {
+		credit := len(entry.Parts) - 1 // without one, the refund of a ticket has used up the prices
+		for at, part := range entry.Parts {
+			prices += part.Amounts.PriceMinor + part.Amounts.DiscountMinor
+			if part.Kind == holdfast.PartCredit {
+				credit = at
+			}
+		}
+		shift := max(-prices, 0) - fromFees
+		if shift == 0 {
+			continue
+		}
+		if entries == nil {
+			entries = slices.Clone(o.Entries)
+		}
+		entries[i].Parts = slices.Clone(entry.Parts)
+		entries[i].Parts[credit].Amounts.DiscountMinor += shift
+		entries[i].Parts[credit].Amounts.FeesMinor -= shift
+		fromFees += shift
+	}
+	if entries == nil {
+		return o.Entries
+	}
+	return entries
 }
 
 // addPart adds one part of a ledger entry of the given kind to the tally, and returns what it added to Total.

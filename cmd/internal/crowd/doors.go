@@ -24,6 +24,7 @@ type Doors struct {
 	// Admitted and Refused count the answers so far. They may be read at any time.
 	Admitted, Refused atomic.Int64
 	event             string
+	entrance          string // that all doors use; empty if the event lists none
 }
 
 // OpenDoors signs a member of the check-in staff in, and returns count doors that share the shop's frontends. The caller
@@ -37,6 +38,9 @@ func OpenDoors(
 		return nil, err
 	}
 	d := &Doors{event: e.Name}
+	if len(e.Spec.Entrances) > 0 {
+		d.entrance = e.Spec.Entrances[0]
+	}
 	for i := range count {
 		d.Scanners = append(d.Scanners, &organizer.Client{URL: shop.Addresses[i%len(shop.Addresses)], Token: session,
 			HTTP: &http.Client{Transport: &http.Transport{}, Timeout: time.Minute}})
@@ -103,7 +107,7 @@ func (d *Doors) Scan(ctx context.Context, codes []string, limit time.Duration) (
 					EventAction: organizer.EventAction{Event: d.event},
 					ID:          organizer.NewScanID().String(),
 					Code:        codes[guest],
-					Door:        fmt.Sprint("Gate ", door+1),
+					Door:        cmp.Or(d.entrance, fmt.Sprint("Gate ", door+1)),
 				})
 				verdicts[guest] = scan.Verdict
 				took[guest] = time.Since(start)

@@ -92,7 +92,9 @@ func (a *app) recoverPayments(
 	}
 	byAccount := map[string][]holdfast.EventRef{}
 	for _, e := range events {
-		if rules := e.Spec.PaymentRules; e.Suspended && !e.Offloaded && rules.Enabled() {
+		rules := e.Spec.PaymentRules
+		tookMoney := rules.Enabled() && !e.Spec.IsRehearsal()
+		if tookMoney && e.Suspended && !e.Offloaded {
 			byAccount[rules.Account] = append(byAccount[rules.Account], e.EventRef)
 		}
 	}
@@ -226,8 +228,8 @@ func (o resumedOutput) Table(w io.Writer) {
 		event.Table(w)
 		console.Row(w)
 	}
-	if len(o.Shards) == 0 {
-		console.Row(w, "no shard was resumed")
+	if len(o.Shards) == 0 && len(o.Payments) == 0 {
+		console.Row(w, "no shard is suspended")
 	}
 	for _, shard := range o.Shards {
 		console.Row(w, fmt.Sprintf("shard %d sells again", shard))

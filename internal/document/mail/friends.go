@@ -83,7 +83,8 @@ func (r *Receipts) composeForFriend(ctx context.Context, n ordersummary.Notifica
 	t := data.Tickets[transfer.Ticket-1]
 	v := newMessageView(data, to.Name, tr)
 	if n.Reason != holdfast.NotificationMessage { // its reader may hold several tickets
-		v.Seats = []seatView{{Label: t.LabelIn(tr)}}
+		v.Seats = []seatView{{Label: labelWithDays(t, data.Spec, tr)}}
+		v.days = t.Days
 		v.Paragraphs = []string{tr.Text(texts.paragraph)}
 	}
 	v.Footnote = tr.Text("You receive this email because a ticket was passed on to this address.")

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
@@ -44,6 +45,7 @@ type messageView struct {
 	Reservations []map[string]any      // see eventinfo.Reservation
 	tickets      []ordersummary.Ticket // the reader's
 	holder       string
+	days         holdfast.DaySet // of the tickets that the mail is about
 }
 
 // Words are what an organizer has written, as plain text. A mail with a subject of its own has nothing else to say; in
@@ -224,6 +226,9 @@ func compose(
 	for _, paragraph := range texts.paragraphs {
 		v.Paragraphs = append(v.Paragraphs, tr.Text(paragraph))
 	}
+	for _, t := range data.Tickets {
+		v.days |= t.Days
+	}
 	if reason != holdfast.NotificationMessage { // its reader may have several orders
 		v.Order = data.Code.String()
 		v.Total = tr.Money(data.Total)
@@ -263,15 +268,14 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 		v.Subject = tr.Text("{title} on {day} is cancelled", "title", data.Title,
 			"day", tr.Day(eventinfo.VenueTime(starts, data.Spec.TimeZone.Name)))
 	}
+	if reason == holdfast.NotificationEventChanged && len(data.Spec.Days) > 0 {
+		v.Paragraphs[0] = tr.Text("The days, the times or the performers have changed. Please check below on which days you can come.")
+	}
 	v.addWords(data.words)
 	if isCancellation || slices.Contains(reasonsWithTickets, reason) {
 		v.addReservations(data)
 	}
-	var days holdfast.DaySet
-	for _, t := range data.Tickets {
-		days |= t.Days
-	}
-	visit := eventinfo.OnDays(data.Spec, days)
+	visit := eventinfo.OnDays(data.Spec, v.days)
 	v.When = eventinfo.When(visit, tr)
 	v.Doors = eventinfo.TimeOfDay(visit.Details.Doors, visit, tr)
 	v.Where = eventinfo.Where(data.Spec)
@@ -329,13 +333,22 @@ func addressChanged(data *messageData, tr *locale.Locale) (Message, error) {
 	return render(v)
 }
 
+// labelWithDays returns a ticket's label and, at a festival, its days.
+func labelWithDays(t ordersummary.Ticket, spec *eventspec.Spec, tr *locale.Locale) string {
+	days := eventinfo.Days(spec, t.Days)
+	if days == "" {
+		return t.LabelIn(tr)
+	}
+	return t.LabelIn(tr) + " · " + tr.Text("Valid on: {days}", "days", days)
+}
+
 func (v *messageView) addTicketsAndAmounts(data *messageData) {
 	tr := v.Locale
 	money := func(minor int64) string {
 		return tr.Money(holdfast.Money{AmountMinor: minor, Currency: data.Total.Currency})
 	}
 	for _, t := range slices.SortedStableFunc(slices.Values(data.Tickets), ordersummary.Ticket.Compare) {
-		seat := seatView{Label: t.LabelIn(tr), Price: money(t.Amounts.Total())}
+		seat := seatView{Label: labelWithDays(t, data.Spec, tr), Price: money(t.Amounts.Total())}
 		if data.Code != 0 { // an offer has none
 			seat.Name = t.Name
 		}

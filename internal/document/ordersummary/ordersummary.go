@@ -91,7 +91,7 @@ func Status(o *holdfast.Order) string {
 		return "refund_failed"
 	case o.Disputed:
 		return "disputed"
-	case o.Ledger.Owed > 0:
+	case o.Ledger.Owed > 0, o.PayerOwes:
 		return "refund_pending"
 	case o.InvoiceOpen:
 		return "invoice_open"

@@ -74,6 +74,9 @@ func LineText(kind holdfast.LedgerEntryKind, line holdfast.ReceiptLine, l *local
 		if line.GrossMinor > 0 {
 			return l.Text("Already given back")
 		}
+		if kind == holdfast.LedgerChargeback {
+			return l.Text("Chargeback")
+		}
 		return l.Text("Price reduction")
 	}
 	return line.Name

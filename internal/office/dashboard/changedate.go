@@ -146,11 +146,7 @@ func (p *changeDatePage) render(req *request, marked []holdfast.SeatIndex) error
 	if err != nil {
 		return err
 	}
-	for i, s := range date.Spec.Sections {
-		if s.General() && !date.Spec.IsExtra(holdfast.SectionIndex(i)) && date.Sections[i].Free > 0 {
-			p.Standing = append(p.Standing, s.Name)
-		}
-	}
+	p.Standing = standingSections(date, seats)
 	look := p.Date.seatLooks(seats)
 	p.Map, err = req.newSeatMap(&date.Spec, date.Layout, func(seat holdfast.SeatIndex) seatLook {
 		l := look(seat)

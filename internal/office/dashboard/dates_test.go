@@ -124,14 +124,17 @@ func TestPayingOutForACancelledDateLeavesTheOtherTicketsValid(t *testing.T) {
 	s := newSite(t)
 	owner := s.as(holdfast.RoleOwner)
 	addDates(owner)
-	payer, _ := s.moveSecondTicket(owner)
+	payer, moved := s.moveSecondTicket(owner)
 	owner.post("/dashboard/events/"+secondDate+"/date/cancel", "confirm", secondDate).want(200)
+	pending := "/dashboard/events/" + secondDate + "/orders?state=refund_pending"
+	owner.get(pending).want(200, moved)
 	owner.get(payer).want(200, "Return €25.00 yourself")
 	for range 2 {
 		owner.post(payer+"/refund", "owed", "1", "reference", "till 1").
 			want(200, "€25.00 returned by hand: till 1", "Refunded: €25.00", `name="ticket" value="1"`).
 			lacks("yourself")
 	}
+	owner.get(pending).want(200).lacks(moved)
 }
 
 func TestADateCanTakeTheTimeOfACancelledOrPostponedOne(t *testing.T) {

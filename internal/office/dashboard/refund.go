@@ -37,8 +37,8 @@ func (req *request) refundRequest(id holdfast.OrderID) (refund organizer.RefundR
 			return refund, apierror.Invalid("amount", "it must be more than 0; nothing was refunded")
 		}
 		refund.AmountMinor = &amount.AmountMinor
-	case refund.Owed && refund.ManualReference == "":
-		err = apierror.Invalid("reference", "give the reference of your transfer; nothing was recorded")
+	case refund.Owed && refund.ManualReference == "" && refund.By == "":
+		err = apierror.Invalid("by", "say how the money goes back; nothing was recorded")
 	case !refund.Owed && len(refund.Tickets) == 0:
 		err = apierror.Invalid("ticket", "choose at least one ticket; nothing was changed")
 	}

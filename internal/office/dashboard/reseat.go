@@ -6,7 +6,9 @@ import (
 	"strconv"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
@@ -51,11 +53,7 @@ func (req *request) renderReseat(refused error) error {
 			page.Movable = append(page.Movable, movableTicket{t, chosen})
 		}
 	}
-	for i, s := range e.Spec.Sections {
-		if s.General() && !e.Spec.IsExtra(holdfast.SectionIndex(i)) && e.Sections[i].Free > 0 {
-			page.Standing = append(page.Standing, s.Name)
-		}
-	}
+	page.Standing = standingSections(e, seats)
 	if req.FormValue("part") == "" && len(page.Movable) > 0 {
 		err := req.draw(&e.Spec, func() { req.Form.Set("part", strconv.Itoa(partWith(e, page.Movable[0].Seat))) })
 		if err != nil {
@@ -77,6 +75,22 @@ func (req *request) renderReseat(refused error) error {
 		return err
 	}
 	return req.renderStatus(http.StatusOK, "reseat", page)
+}
+
+// standingSections names the sections without seats that have a free place. Whether its days have room depends on the tickets
+// that move, so that is left to the shard.
+func standingSections(e *view.Event, states []holdfast.SeatState) (names []string) {
+	for i, s := range e.Spec.Sections {
+		section := holdfast.SectionIndex(i)
+		if !s.General() || e.Spec.IsExtra(section) {
+			continue
+		}
+		first, exists := e.Layout.Unit(eventspec.SeatLocation{Section: section})
+		if exists && int(first)+int(s.Capacity) <= len(states) && slices.Contains(states[first:][:s.Capacity], holdfast.Free) {
+			names = append(names, s.Name)
+		}
+	}
+	return names
 }
 
 func (d *Dashboard) reseat(req *request) error {

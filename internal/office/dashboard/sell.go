@@ -116,7 +116,7 @@ func (req *request) renderSell(refused error) (err error) {
 
 // saleProblem says in the cashier's terms why a change of the basket or a sale was refused.
 func (req *request) saleProblem(err error) string {
-	if r, ok := errors.AsType[*holdfast.Refusal](err); ok && len(r.Unavailable) > 0 {
+	if r, ok := errors.AsType[*holdfast.Refusal](err); ok && len(r.Unavailable) > 0 && r.Reason == "" {
 		return "No longer free: " + req.Event.Layout.Labels(r.Unavailable) + "."
 	}
 	e := *req.explain(err)

@@ -2,6 +2,7 @@ package dashboard_test
 
 import (
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -135,7 +136,7 @@ func TestInvoiceIsPaidOrCancelled(t *testing.T) {
 	paid := invoice("0")
 	cancelled := invoice("1")
 	b.get(gala+"/orders?state=invoice_open").want(200, paid, cancelled)
-	b.get(paid).want(200, "The invoice over €25.00 is not paid yet")
+	b.get(paid).want(200, "The invoice for €25.00 is not paid yet")
 	b.post(paid+"/invoice").want(200, "the invoice is paid").lacks("not paid yet")
 	b.post(paid+"/invoice", "cancel", "1").want(200, "no open invoice")
 	b.post(cancelled+"/invoice", "cancel", "1").want(200, "on sale again", "Invoice cancelled")
@@ -167,4 +168,31 @@ func TestCashierLeavesOutFeesAndWritesAnInvoice(t *testing.T) {
 	if now := b.get(documents).text; now != issued {
 		t.Errorf("the payment has changed\n%s\nto\n%s", issued, now)
 	}
+}
+
+// Money that staff pay out counts in the way that they name, or else in the way in which it came.
+func TestPayoutsCountInTheirOwnWay(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	b := s.as(holdfast.RoleBoxOffice)
+	sell := func(by, total string, seats ...string) string {
+		hold := b.post(gala+"/sell", seats...).find(holdField)
+		return gala + "/orders/" + b.post(gala+"/sell/complete", "hold", hold, "by", by, "total", total).
+			find(`/orders/(ord_\w+)/tickets.pdf`)
+	}
+	cash := sell("cash", "2500", "seat", "0")
+	invoice := sell("invoice", "5000", "seat", "1", "seat", "2")
+	b.post(invoice+"/invoice", "by", "cash").want(200, "the invoice is paid")
+	b.post(invoice+"/refund/preview", "ticket", "1").want(200, "Pay it out in cash")
+	b.post(invoice+"/refund", "ticket", "1").want(200, "Refunded: €25.00")
+	takings := gala + "/sell/takings?day=" + s.cluster.Wall().UTC().Format(time.DateOnly)
+	b.get(takings).want(200, "<td>Cash<td>1<td>1<td>€25.00<td>€50.00<td>€25.00<td><b>€50.00")
+
+	s.as(holdfast.RoleOwner).post(gala+"/date/cancel", "confirm", "gala").want(200)
+	if form := b.get(cash).want(200).find(`(?s)id="returned">(.*?)</form>`); !strings.Contains(form, `value="transfer"`) {
+		t.Errorf("the form does not ask for the way:\n%s", form)
+	}
+	b.post(cash+"/refund", "owed", "1", "by", "transfer").want(200, "Refunded: €25.00")
+	b.post(invoice+"/refund", "owed", "1", "reference", "till 1").want(200, "Refunded: €50.00")
+	b.get(takings).want(200, "<td>€50.00<td>€50.00<td><b>€25.00", "<td>Transfer<td>0<td>0<td>€0.00<td>€0.00<td>€25.00")
 }

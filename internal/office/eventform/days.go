@@ -1,6 +1,9 @@
 package eventform
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+)
 
 // This file has the days of a festival, and its entrances.
 
@@ -40,11 +43,41 @@ var entrances = group{
 	},
 }
 
-// editDetails lets the event last as long as its days, unless its end was typed too.
+// editDetails lets the event start with its first day and end with its last, unless the organizer has given it other times.
 func editDetails(f *Form, file object) {
 	joinDates(f, file)
 	all := file.list("days")
-	if len(all) > 0 && f.typed["ends"] == f.saved["ends"] && file.text("ends") < all[len(all)-1].text("ends") {
-		file.set([]string{"ends"}, all[len(all)-1]["ends"])
+	if len(all) == 0 {
+		return
+	}
+	before := f.stored.list("days")
+	follows := func(key string, wasBound, isTooTight bool, day object) {
+		if f.typed[key] == f.saved[key] && (wasBound || isTooTight) && day[key] != nil {
+			file.set([]string{key}, day[key])
+		}
+	}
+	first := all[0]
+	last := all[len(all)-1]
+	follows("starts", len(before) > 0 && before[0].text("starts") == f.stored.text("starts"),
+		file.text("starts") > first.text("starts"), first)
+	follows("ends", len(before) > 0 && before[len(before)-1].text("ends") == f.stored.text("ends"),
+		file.text("ends") < last.text("ends"), last)
+	dropRemovedDays(f, file)
+}
+
+// dropRemovedDays takes the days that the form removes from tickets and extras. One without a day would be for all days,
+// so that is a mistake.
+func dropRemovedDays(f *Form, file object) {
+	left := file.names("days")
+	for _, kind := range slices.Concat(file.list("tiers"), file.list("extras")) {
+		named, _ := kind["days"].([]any)
+		kept := slices.DeleteFunc(slices.Clone(named), func(day any) bool { return !slices.Contains(left, fmt.Sprint(day)) })
+		if len(kept) == 0 && len(named) > 0 && len(f.skipped) == 0 {
+			f.Fail("", fmt.Sprintf("“%s” is only for a day that you remove: refund and remove it first, or give it another day",
+				kind.text("name")))
+		}
+		if len(named) > 0 {
+			kind.set([]string{"days"}, kept)
+		}
 	}
 }

@@ -363,7 +363,6 @@ var Checkout = &Step{Path: "checkout", Title: "Checkout", groups: []group{
 		{key: "resale.enabled", label: "Buyers can return tickets for resale", kind: tick, width: 6},
 		{key: "resale.until_hours_before", label: "Returns end, in hours before the start", kind: number,
 			width: 6, example: "At the start"},
-		{key: "notify", label: "Send orders to the organization's webhooks", kind: tick, width: 12},
 	}},
 	{title: "Extras", list: "extras", refs: []string{"entrances.*.admits.*"}, add: "Add an extra",
 		intro: "Things that buyers can add to their tickets, such as parking or a programme.", fields: []field{

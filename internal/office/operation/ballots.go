@@ -59,6 +59,9 @@ func (c *Call) describeBallot(b *holdfast.Ballot, phase int) (organizer.Ballot, 
 		}
 	}
 	out.Problem = report.BallotProblem(b, paused, c.now())
+	if c.Event.Suspended {
+		out.Problem = "The draw waits: " + holdfast.SuspendedAdvice + "."
+	}
 	return out, err
 }
 

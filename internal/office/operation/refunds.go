@@ -63,7 +63,7 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (*command.Refund, error) {
 		err = apierror.Invalid("reason", "it is buyer or organizer, not %q", in.Reason)
 	case in.Owed && !cmd.PaysOutOwed():
 		err = apierror.Invalid("owed",
-			"it needs a reference, and takes neither tickets nor an amount; nothing was recorded")
+			"it needs a way or a reference, and takes neither tickets nor an amount; nothing was recorded")
 	case !in.Owed && cmd.PaysOutOwed():
 		err = apierror.Invalid("tickets", "say what the reference is for: tickets, an amount or what is owed")
 	case in.All && named, len(in.Seats) > 0 && len(in.Tickets) > 0:
@@ -101,15 +101,11 @@ func previewRefund(c *Call, in *organizer.RefundRequest) (out organizer.RefundPr
 	} else if p.Refused > holdfast.OK {
 		return out, &holdfast.Refusal{Op: "refund", Outcome: p.Refused}
 	}
-	payer := o.Order
-	if o.PaidBy != nil {
-		if payer, err = c.DataClient.GetOrder(c, holdfast.EventRef{ID: o.PaidBy.Event}, o.PaidBy.Order); err != nil {
-			return out, err
-		}
-	}
 	out = organizer.RefundPreview{Amount: holdfast.Money{AmountMinor: p.Entry.AmountMinor, Currency: p.Currency},
-		KeptMinor: p.KeptMinor, Tickets: []string{}, Parts: []organizer.RefundPart{},
-		PaidBy: payer.SaleKind.String()}
+		KeptMinor: p.KeptMinor, Tickets: []string{}, Parts: []organizer.RefundPart{}}
+	if p.PaidOut != 0 {
+		out.PaidOut = p.PaidOut.String()
+	}
 	for _, part := range p.Entry.Parts {
 		shown := organizer.RefundPart{Kind: part.Kind.String(), AmountMinor: -part.Amounts.Total()}
 		index := int(part.Ticket) - 1

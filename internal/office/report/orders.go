@@ -112,7 +112,7 @@ func (o *Order) row(e *view.Event, sold, left holdfast.Amounts, middle ...any) [
 
 // booked returns the sum of what the order's ledger has booked for one ticket, or for another kind of part.
 func (o *Order) booked(kind holdfast.LedgerPartKind, ticket holdfast.TicketNumber) (sum holdfast.Amounts) {
-	for _, entry := range o.Entries {
+	for _, entry := range view.RevenueEntries(&o.Order) {
 		for _, part := range entry.Parts {
 			if part.Kind == kind && part.Ticket == ticket {
 				sum = sum.Plus(part.Amounts)
@@ -283,7 +283,7 @@ func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 			}
 		}
 		var left holdfast.Amounts
-		for _, entry := range o.Entries {
+		for _, entry := range view.RevenueEntries(&o.Order) {
 			left = left.Plus(entry.Amounts())
 		}
 		var byHand, failed int64

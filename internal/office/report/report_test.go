@@ -320,3 +320,17 @@ func TestWaitingTimes(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+// Money that goes back without a ticket, as goodwill or a chargeback, takes the prices first and then the fees.
+func TestRevenueHasNoFeesThatWentBack(t *testing.T) {
+	s := newTheatre(t)
+	h := s.hold(client.SeatIndexes{0})
+	total := s.total(h)
+	order := s.buy(h, "Ann")
+	must(conn.Of(s.client).Submit(t.Context(), s.event,
+		&command.Refund{Order: order, NoTickets: true, Amount: total, Reason: holdfast.RefundOrganizer}))
+	s.shows("orders", "revenue|revenue_fees\n0.00|0.00")
+	if sales := must(Sales(t.Context(), s.client, s.event)); sales.Total.FeesMinor != 0 {
+		t.Errorf("the sales count %d of fees in a revenue of %d", sales.Total.FeesMinor, sales.Total.RevenueMinor)
+	}
+}

@@ -26,6 +26,7 @@ type world struct {
 type attempt struct {
 	intent  payment.CreateRequest
 	ref     payment.Ref                 // empty until Create has succeeded
+	before  int                         // how many payments the sandbox had by then
 	since   map[string]time.Time        // when each operation was first tried, by name
 	refunds map[holdfast.EffectID]int64 // amount of each requested refund, by refund task
 	done    map[holdfast.EffectID]string
@@ -142,6 +143,9 @@ func (w *world) createOnce(a *attempt) error {
 			return nil
 		}
 		w.Fatalf("the key created %s and %s", a.ref, p.Ref)
+	}
+	if a.ref == "" {
+		a.before = len(w.bank.Payments())
 	}
 	a.ref = p.Ref
 	e := w.entry(p.Ref)
@@ -301,15 +305,13 @@ func (w *world) entry(ref payment.Ref) sandbox.PaymentSummary {
 
 // check verifies the invariants of the sandbox's payments, and that Fetch reports their true state.
 func (w *world) check() {
-	earlier := map[string]string{}
-	for _, e := range w.bank.Payments() {
-		// A server error can leave a payment behind. No caller may ever get that one.
+	for i, e := range w.bank.Payments() {
+		// A server error can leave a payment behind, but only until a caller has got one.
 		for _, a := range w.keys {
-			if a.ref != "" && string(a.ref) == earlier[e.Key] {
+			if a.ref != "" && i >= a.before && e.Key == a.intent.Key.String() {
 				w.Fatalf("the key %s created another payment after %s was returned", e.Key, a.ref)
 			}
 		}
-		earlier[e.Key] = e.Payment
 		if e.CapturedMinor != 0 && e.CapturedMinor != e.AmountMinor || e.RefundedMinor > e.CapturedMinor {
 			w.Fatalf("the amounts are inconsistent: %+v", e)
 		}

@@ -32,7 +32,8 @@ type Refund struct {
 	NoTickets bool `cbor:"7,keyasint,omitzero"`
 	// EvenIfUsed: staff know that some of the tickets have entered. Otherwise the outcome is holdfast.TicketUsed.
 	EvenIfUsed bool `cbor:"8,keyasint,omitzero"`
-	// Way says how the sender has paid the money out. It makes the refund a manual one; 0 means SaleKind.UsualWay.
+	// Way says how the sender has paid the money out. It makes the refund a manual one; 0 means the way
+	// in which staff have taken the money, or else a transfer.
 	Way holdfast.PaymentWay `cbor:"9,keyasint,omitzero" audit:"by"`
 }
 

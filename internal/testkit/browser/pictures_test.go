@@ -169,7 +169,7 @@ func sideBySide(pages []image.Image) image.Image {
 }
 
 // writePicture writes a PNG with the picture's 256 most common colours, which is a third of the size.
-func writePicture(t *testing.T, name string, picture image.Image) {
+func writePicture(t testing.TB, name string, picture image.Image) {
 	t.Helper()
 	small := image.NewPaletted(picture.Bounds(), commonColours(picture))
 	draw.Draw(small, small.Bounds(), picture, picture.Bounds().Min, draw.Src)

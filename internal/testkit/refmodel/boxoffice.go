@@ -118,6 +118,7 @@ func (m *model) markInvoicePaid(e *modelEvent, c *command.MarkInvoicePaid) holdf
 	if outcome == holdfast.OK {
 		m.book(h.order, holdfast.LedgerInvoicePaid, h.order.invoiceDue())
 		h.order.onCredit = false
+		h.order.invoicePaidBy = cmp.Or(c.Way, holdfast.ByTransfer)
 		m.callWebhook(h, modelEffect{reason: holdfast.NotificationInvoicePaid})
 	}
 	return outcome

@@ -137,7 +137,8 @@ func (m *model) advanceWallClock(wallMs int64) {
 func (m *model) wasValid(e *modelEvent, s *modelScan) bool {
 	atMs := holdfast.WallMs(s.At)
 	unchanged := []holdfast.Verdict{holdfast.ScanWelcome, holdfast.ScanGoodbye, holdfast.ScanAlreadyIn, holdfast.ScanNotIn,
-		holdfast.ScanVoucher, holdfast.ScanNotVoucher, holdfast.ScanEventOver, holdfast.ScanWrongDay, holdfast.ScanWrongDoor}
+		holdfast.ScanVoucher, holdfast.ScanNotVoucher, holdfast.ScanEventOver, holdfast.ScanWrongDay, holdfast.ScanWrongDoor,
+		holdfast.ScanUnknownDoor}
 	if slices.Contains(unchanged, s.Verdict) || atMs == m.wallMs || e.spec.EndMs() != 0 && atMs >= e.spec.EndMs() {
 		return false
 	}
@@ -213,6 +214,9 @@ func (e *modelEvent) verdict(c *command.Scan, atMs int64) (holdfast.Verdict, *mo
 	switch status := h.statusOf(t); {
 	case hasCode && (code.Check != h.id.Order().Check() || code.Version > t.Version):
 		return holdfast.ScanUnknown, nil
+	case !c.Out && c.OfflineMs == 0 && !slices.Contains(e.spec.Entrances, c.Door) &&
+		slices.ContainsFunc(e.spec.Entrances, func(other string) bool { return e.admits(other) != nil }):
+		return holdfast.ScanUnknownDoor, t
 	case admits == nil && t.Extra && !c.Vouchers:
 		return holdfast.ScanVoucher, t
 	case admits == nil && !t.Extra && c.Vouchers:

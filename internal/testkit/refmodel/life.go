@@ -287,6 +287,7 @@ func (m *model) sweepOrders(e *modelEvent) {
 				paid := paidTickets(tickets)
 				if gets := m.refundInFull(h.payer(), paid); o.payment == nil && !o.onCredit && gets > 0 {
 					o.dueByHand = o.dueByHand + gets
+					h.order.payerOwes = h != h.payer()
 					o.unsentTickets = append(o.unsentTickets, numbersOf(paid)...)
 				}
 				m.voidMoved(h, tickets)

@@ -38,6 +38,8 @@ type modelOrder struct {
 
 	unsentTickets []holdfast.TicketNumber // refunded, and in no effect yet
 	dueByHand     int64                   // what the organizer must give back for a cancelled event
+	invoicePaidBy holdfast.PaymentWay
+	payerOwes     bool // its refund is part of its payer's dueByHand
 	manualRefunds []holdfast.ManualRefund
 }
 

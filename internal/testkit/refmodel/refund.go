@@ -28,8 +28,8 @@ func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
 	o := h.order
 	atCounter := map[holdfast.SaleKind]holdfast.PaymentWay{holdfast.SoldForCash: holdfast.InCash,
 		holdfast.SoldByCard: holdfast.ByCard}[o.kind]
-	byHand := c.ManualReference != "" || c.Way != 0 || atCounter != 0
-	way := cmp.Or(c.Way, atCounter, holdfast.ByTransfer)
+	byHand := c.ManualReference != "" || c.Way != 0 || atCounter != 0 || o.invoicePaidBy != 0
+	way := cmp.Or(c.Way, atCounter, o.invoicePaidBy, holdfast.ByTransfer)
 	switch {
 	case o.state == holdfast.OrderCancelled, o.state == holdfast.OrderUnpaid && (amount > 0 || byHand),
 		o.state == holdfast.OrderCapturing && byHand, o.invoiceDue() > 0 && byHand:
@@ -57,6 +57,9 @@ func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
 		paidFor = slices.Sorted(slices.Values(append(paidFor, o.unsentTickets...)))
 		o.dueByHand = 0
 		o.unsentTickets = nil
+		for _, x := range o.moves {
+			x.to.order.payerOwes = false
+		}
 	}
 	if byHand && total > 0 {
 		if o.payment != nil {

@@ -287,6 +287,7 @@ func orderView(h *modelHold) holdfast.Order {
 		v.Transfers = append(v.Transfers, *x)
 	}
 	v.PaidBy, v.MovedTo = movesView(h)
+	v.PayerOwes = o.payerOwes
 	if paid := h.payer().order.payment; paid != nil {
 		v.Disputed = paid.suspends()
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -27,6 +28,11 @@ type BuyerDetails struct {
 	Mail, Name, PromoCode, Language string
 	Answers                         map[string]string // answers to the organizer's questions, keyed by AnswerKey
 	Billing                         person.Billing
+
+	// Seats and TotalMinor are what the buyer was shown. If one is set and the hold now has another, Begin returns
+	// ErrHoldChanged. The total may be lower because of PromoCode.
+	Seats      []holdfast.SeatIndex
+	TotalMinor *int64
 
 	// OnPromoAccepted is an optional callback, which Begin calls if PromoCode is right or empty. The frontend allows
 	// only a few wrong guesses, and counts each code as one until this callback runs.
@@ -116,6 +122,9 @@ func (p *purchase) begin(ctx context.Context) (err error) {
 	if p.details.OnPromoAccepted != nil {
 		p.details.OnPromoAccepted()
 	}
+	if !p.isAsShown() {
+		return ErrHoldChanged
+	}
 	if p.needsNewAttempt() {
 		if err := p.checkAccount(); err != nil {
 			return err
@@ -131,6 +140,22 @@ func (p *purchase) begin(ctx context.Context) (err error) {
 		return p.sellWithoutCharge(ctx)
 	}
 	return p.startPayment(ctx)
+}
+
+// ErrHoldChanged refuses a payment for other seats or another total than the buyer has seen, as in an old tab.
+var ErrHoldChanged = apierror.New(http.StatusConflict, "hold_changed",
+	"the hold has other seats or another total than the request says; nothing was charged: read it again")
+
+func (p *purchase) isAsShown() bool {
+	shown := &p.details
+	if shown.Seats != nil && !slices.Equal(slices.Sorted(slices.Values(shown.Seats)), slices.Sorted(slices.Values(p.result.Hold.Seats))) {
+		return false
+	}
+	due := p.newQuote.Total.AmountMinor
+	if !p.needsNewAttempt() {
+		due = p.result.Hold.Amount.AmountMinor
+	}
+	return shown.TotalMinor == nil || due == *shown.TotalMinor || due < *shown.TotalMinor && shown.PromoCode != ""
 }
 
 // needsNewAttempt reports whether a new payment attempt must be started: either none is in progress, or a promotion

@@ -28,6 +28,10 @@ type CheckoutRequest struct {
 	// By the name of the question, for a ticket with the index of its seat: guest.17. A consent is yes.
 	Answers map[string]string  `json:"answers,omitempty"`
 	Billing *organizer.Billing `json:"billing,omitempty"` // asks for an invoice with this addressee
+	// The seats and the total that the buyer has seen. If the hold has others, as after a change in another tab, the answer is
+	// hold_changed. Only a promotion code may lower the total.
+	Seats      []holdfast.SeatIndex `json:"seats,omitempty"`
+	TotalMinor *int64               `json:"total_minor,omitempty"`
 }
 
 // CheckoutResponse describes the started payment or, if the total is zero, the completed order.
@@ -79,12 +83,14 @@ func (body *CheckoutRequest) buyer(l *locale.Locale) (checkout.BuyerDetails, err
 		return checkout.BuyerDetails{}, apierror.InvalidInput(invalid.Field, "billing_invalid", invalid.Message)
 	}
 	return checkout.BuyerDetails{
-		Billing:   billing,
-		Mail:      address,
-		Name:      body.Name,
-		PromoCode: body.Promo,
-		Language:  l.Tag,
-		Answers:   body.Answers,
+		Billing:    billing,
+		Mail:       address,
+		Name:       body.Name,
+		PromoCode:  body.Promo,
+		Language:   l.Tag,
+		Answers:    body.Answers,
+		Seats:      body.Seats,
+		TotalMinor: body.TotalMinor,
 	}, nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -94,6 +95,7 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 	}
 	v.Event = present.EventHead(p)
 	v.Hold = *present.Hold(p, h)
+	v.Units = h.Seats
 	v.Location = present.Location(p, h.Seats)
 	v.Bill = present.Bill(p, quote)
 	if v.State == page.CheckoutDetails {
@@ -157,6 +159,7 @@ func (s *Service) checkoutForm(p *server.PageRequest) error {
 		Address: p.PostFormValue("billing.address"),
 		TaxID:   p.PostFormValue("billing.tax_id"),
 	}
+	body.Seats, body.TotalMinor = shownInForm(p)
 	h, changed, err := s.changePriceTypes(p, h)
 	if extras := changedExtras(p, h.Seats); err == nil && len(extras) > 0 {
 		h, err = s.cfg.Shop.SetExtras(p, h, extras)
@@ -180,6 +183,9 @@ func (s *Service) checkoutForm(p *server.PageRequest) error {
 	switch {
 	case checkout.IsPromoError(err), errors.Is(err, holdfast.AmountTooSmall):
 		return s.writeCheckout(p, v, h)
+	case errors.Is(err, checkout.ErrHoldChanged) && h.State == holdfast.HoldHeld:
+		p.Frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: server.ErrorText(p.Locale, err)}
+		return s.writeCheckout(p, v, h)
 	case errors.As(err, &invalid) && invalid.Kind == holdfast.Invalid && invalid.Field != "":
 		v.Errors = map[string]string{invalid.Field: server.ErrorText(p.Locale, invalid)}
 		return s.writeCheckout(p, v, h)
@@ -190,6 +196,18 @@ func (s *Service) checkoutForm(p *server.PageRequest) error {
 	default:
 		return p.Redirect("/checkout")
 	}
+}
+
+// shownInForm returns the seats and the total that the checkout form has shown, or nil for what it does not say.
+func shownInForm(p *server.PageRequest) (seats []holdfast.SeatIndex, totalMinor *int64) {
+	for text := range strings.FieldsSeq(p.PostFormValue("seats")) {
+		seat, _ := strconv.ParseUint(text, 10, 32) // a wrong one counts as a change
+		seats = append(seats, holdfast.SeatIndex(seat))
+	}
+	if total, err := strconv.ParseInt(p.PostFormValue("total"), 10, 64); err == nil {
+		totalMinor = &total
+	}
+	return seats, totalMinor
 }
 
 // changedExtras returns the new quantity of each extra, such as parking, that the buyer changed in the checkout form.

@@ -4,6 +4,7 @@ package clustersecret
 
 import (
 	"crypto/hkdf"
+	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
@@ -76,6 +77,7 @@ const (
 	forAddresses   Purpose = "address"     // encryption of mail addresses in links and cookies
 	forSettlement  Purpose = "fleet"       // MACs of requests to settlement frontends
 	ForMailLinks   Purpose = "mail link"   // MACs of mailed sign-in links and codes
+	forBallots     Purpose = "ballot"      // derives the randomness of ballots without a beacon
 )
 
 // Keys returns the keys for a purpose and an event. event is 0 if the keys are not event-specific.
@@ -138,6 +140,14 @@ func deriveKey(secret secretfile.Secret, id keyID) []byte {
 func (s *Secrets) ContactHash(address string) (hash [16]byte) {
 	copy(hash[:], mac.Append(nil, s.OldestKey(forContacts, 0), []byte(strings.ToLower(strings.TrimSpace(address)))))
 	return hash
+}
+
+// BallotSecret returns the randomness of a ballot without a beacon, from the digest of its sealed record. It is the same on
+// every frontend, so a draw that a restore from a backup has lost gives the same order again.
+func (s *Secrets) BallotSecret(digest []byte) holdfast.QueueSecret {
+	hash := hmac.New(sha256.New, s.OldestKey(forBallots, 0))
+	hash.Write(digest)
+	return holdfast.QueueSecret(hash.Sum(nil))
 }
 
 // SettlementKeys returns the keys with which frontends sign their payment requests to each other.

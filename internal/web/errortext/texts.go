@@ -98,6 +98,7 @@ var texts = map[string]string{
 
 	// Paying.
 	"payment_not_begun": locale.Message("You have not paid for these seats yet. Please go to the checkout."),
+	"hold_changed":      locale.Message("Your order has changed, perhaps in another tab. Nothing was charged. Please check it, and pay then."),
 	"payment_declined":  locale.Message("The payment was declined. Nothing was charged. Try another card."),
 	"payment_over":      locale.Message("The payment did not go through. Nothing was charged. Please try again."),
 	"payments_unavailable": locale.Message(

@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"bytes"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -121,6 +122,19 @@ func TestFrontendDrawsBallots(t *testing.T) {
 			until(t, "the ballot is decided", func() bool { return ask().State == holdfast.BallotDecided })
 			if ballot := ask(); ballot.Winners != 1 || (ballot.Round == lateRound) != (name == "quicknet") {
 				t.Errorf("%+v", ballot)
+			}
+			if name == "quicknet" {
+				return
+			}
+			// A draw that is repeated after a restore must give the same order.
+			var record []byte
+			for page, err := range conn.Pages(t.Context(), g.client, g.event, query.BallotRecord, query.BallotRequest{}) {
+				must(t, err)
+				record = append(record, page...)
+			}
+			digest := ask().Digest
+			if secret := testSecrets.BallotSecret(digest[:]); !bytes.Contains(record, fmt.Appendf(nil, "%x", secret[:])) {
+				t.Errorf("the draw's secret does not follow from the digest:\n%s", record)
 			}
 		})
 	}

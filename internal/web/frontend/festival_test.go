@@ -141,3 +141,52 @@ func TestCodesAndStaffCannotOversellADay(t *testing.T) {
 	}
 	must(t, atTheCounter(firstSaturday))
 }
+
+func TestMailsAndPagesOfOneTicketNameItsDays(t *testing.T) {
+	spec := festivalSpec()
+	spec.PaymentRules = pricedSpec().PaymentRules
+	for i := range spec.Tiers {
+		spec.Tiers[i].PriceMinor = 50_00
+	}
+	w := newHandoverShopOf(t, spec, wishFor(seatwish.Kind{Section: passes, Count: 1}, seatwish.Kind{Section: saturdays, Count: 1}))
+	if m, _ := w.mailTo("ann@example.org", "Your tickets"); !strings.Contains(m.Text, "Valid on: Friday, Saturday") {
+		t.Errorf("the buyer's mail does not name the days of the pass:\n%s", m.Text)
+	}
+	w.ann.get(w.s, below(w.link, "/tickets/2")).wantText("2 September").wantNoText("14:00 –")
+	w.press(w.link, "2", url.Values{"action": {"offer"}, "mail": {"bob@example.org"}})
+	_, accept := w.mailTo("bob@example.org", "is offered to you")
+	w.ann.get(w.s, accept).wantText("2 September").wantNoText("14:00 –")
+	w.ann.form(w.s, accept, accept, url.Values{"name": {"Bob Baum"}}).want(303)
+	m, _ := w.mailTo("bob@example.org", "Your ticket for")
+	if strings.Contains(m.Text, "1 September") || strings.Contains(string(m.Calendar), "20900901") {
+		t.Errorf("the friend's mail has a day that their ticket is not for:\n%s\n%s", m.Text, m.Calendar)
+	}
+}
+
+// The buyer has changed the tickets in a second tab, and pays in the first.
+func TestAnOldCheckoutPaysForNothingThatItDoesNotShow(t *testing.T) {
+	s := newTestCluster(t, festivalSpec()).serve()
+	b := newBrowser(t)
+	b.form(s, "/e/dunes/seats", "/e/dunes/hold", url.Values{"tickets-1": {"1"}}).wantRedirect("/e/dunes/checkout")
+	old := b.get(s, "/e/dunes/checkout")
+	shown := func(page answer) url.Values {
+		return url.Values{"mail": {"ann@example.org"}, "name": {"Ann"},
+			"seats": {page.find(`name="seats" value="([^"]*)"`)}, "total": {page.find(`name="total" value="([^"]*)"`)}}
+	}
+	b.form(s, "/e/dunes/seats", "/e/dunes/hold", url.Values{"tickets-2": {"1"}}).wantRedirect("/e/dunes/checkout")
+	current := b.form(s, "/e/dunes/checkout", "/e/dunes/checkout", shown(old)).want(http.StatusOK).
+		wantText("Your order has changed", "Second day", `value="Ann"`)
+	b.form(s, "/e/dunes/checkout", "/e/dunes/checkout", shown(current)).want(http.StatusSeeOther)
+}
+
+func TestACheckoutOverTheAPIBeginsOnlyForTheExpectedTotal(t *testing.T) {
+	g := newTestCluster(t, pricedSpec())
+	s := g.serve(newBank(g).payments)
+	b := newBrowser(t)
+	h := b.hold(s, bestSeats(2))
+	path := "/api/v1/holds/" + h.ID + "/checkout"
+	b.api(s, "POST", path, map[string]any{"mail": "ann@example.org", "name": "Ann", "total_minor": 1}).
+		want(http.StatusConflict).wantText(`"hold_changed"`)
+	total := b.checkout(s, h, annsDetails).Quote.Total.AmountMinor
+	b.api(s, "POST", path, map[string]any{"mail": "ann@example.org", "name": "Ann", "total_minor": total}).want(http.StatusOK)
+}

@@ -303,7 +303,9 @@ func (o *wantedOrder) refund(tickets []int, status string, keepFees bool, amount
 func (o *wantedOrder) books() books {
 	open := o.sum("valid")
 	creditTax := o.taxInPart(open.total-o.remaining, open.total, open.tax)
-	return books{open.fee + o.kept - o.onTop(o.keptTax), open.tax - creditTax + o.keptTax, o.remaining + o.kept}
+	has := books{open.fee + o.kept - o.onTop(o.keptTax), open.tax - creditTax + o.keptTax, o.remaining + o.kept}
+	has.fees = min(has.fees, has.revenue-o.onTop(has.tax)) // a credit above the prices takes from the fees
+	return has
 }
 
 // lineItems returns the amounts of the rows above the total of a bill: the advertised prices, then what leads from them

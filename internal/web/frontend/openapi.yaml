@@ -1139,6 +1139,8 @@ components:
           type: object
           required: [name, address]
           description: asks for an invoice with this addressee
+        seats: {items: {type: integer}, type: array, description: 'The seats and the total that the buyer has seen. If the hold has others, as after a change in another tab, the answer is hold_changed. Only a promotion code may lower the total.'}
+        total_minor: {type: integer}
       additionalProperties: false
       type: object
       required: [mail, name]

@@ -3091,10 +3091,10 @@ components:
         inside: {items: {type: string}, type: array}
         passed_on: {items: {type: string}, type: array}
         parts: {items: {$ref: '#/components/schemas/RefundPart'}, type: array, description: they add up to the amount}
-        paid_by: {type: string, description: 'The kind of the order that has paid, such as payment or cash. For tickets from another date that is the earlier order.'}
+        paid_out: {type: string, enum: [cash, card, transfer], description: 'How staff pay the money out. It is empty if the provider does, or if an invoice is lowered.'}
       additionalProperties: false
       type: object
-      required: [amount, kept_minor, tickets, parts, paid_by]
+      required: [amount, kept_minor, tickets, parts]
       description: RefundPreview is what a refund would do.
     RefundProgress:
       properties:
@@ -3279,7 +3279,7 @@ components:
     Scan:
       properties:
         id: {type: string}
-        verdict: {type: string, description: 'verdict is welcome, goodbye, already_in, not_in, unknown, wrong_event, event_over, voucher, not_voucher, passed_on, replaced, refunded, on_resale, unpaid, disputed, cancelled, wrong_day, wrong_door or invalid.'}
+        verdict: {type: string, description: 'verdict is welcome, goodbye, already_in, not_in, unknown, wrong_event, event_over, voucher, not_voucher, passed_on, replaced, refunded, on_resale, unpaid, disputed, cancelled, wrong_day, wrong_door, unknown_door or invalid.'}
         passes: {type: boolean, description: the guest may go through the door}
         message: {type: string, description: the verdict in a few words of English}
         ticket: {type: string}

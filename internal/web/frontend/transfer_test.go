@@ -42,7 +42,10 @@ type handoverShop struct {
 }
 
 func newHandoverShop(t *testing.T) *handoverShop {
-	spec := pricedSpec()
+	return newHandoverShopOf(t, pricedSpec(), bestSeats(2))
+}
+
+func newHandoverShopOf(t *testing.T, spec eventspec.Spec, seats shop.CreateHoldRequest) *handoverShop {
 	spec.Transfers.Enabled = true
 	spec.Resale.Enabled = true
 	spec.PaymentRules.KeepFees = true
@@ -59,7 +62,7 @@ func newHandoverShop(t *testing.T) *handoverShop {
 	w.money.handlers = map[holdfast.EffectKind]settlement.EffectHandler{holdfast.EffectReceipt: receipts.Handle}
 	w.s = g.serve(w.money.payments, withMail(w.found), func(c *Config) { c.Persons = w.vault })
 	w.ann = newBrowser(t)
-	w.order = w.buy(w.ann, bestSeats(2), "ann@example.org")
+	w.order = w.buy(w.ann, seats, "ann@example.org")
 	w.link = testSecrets.OrderPath(g.event.ID, w.order, 0)
 	return w
 }

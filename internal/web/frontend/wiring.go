@@ -165,6 +165,7 @@ func (s *Server) buildWaitingRoom() {
 		Log:          cfg.Logger,
 		Now:          cfg.Now,
 		PollInterval: cfg.beaconInterval,
+		BallotSecret: cfg.Secret.BallotSecret,
 	}
 }
 

@@ -90,7 +90,10 @@ func (s *Service) addBuyersActions(p *server.PageRequest, link ticketLink, v *pa
 	}
 	v.Return, v.ReturnUntil = s.returnForm(p, link)
 	if v.Return != "" && !s.mayChange(p.Request, link) {
-		v.Verify = link.verifyPath(0)
+		v.CannotVerify = !s.canMailTickets()
+		if !v.CannotVerify {
+			v.Verify = link.verifyPath(0)
+		}
 	}
 	if s.canMailTickets() {
 		v.MailAgain = mailOrderPath(order.ID, link.token)

@@ -55,6 +55,8 @@ func (l ticketLink) changePath(t holdfast.Ticket) string {
 func (s *Service) changeLink(p *server.PageRequest, link ticketLink, t holdfast.Ticket) *page.Link {
 	to := &page.Link{URL: link.changePath(t)}
 	switch c := s.choicesFor(p.Request, link, t); {
+	case !s.canMailTickets() && !s.mayChange(p.Request, link):
+		return nil
 	case !c.offer.ID.IsZero():
 		to.Text = p.Locale.Text("Offered to a friend")
 	case c.returned:
@@ -93,7 +95,7 @@ func (s *Service) changeTicketPage(r *server.Request, t heldTicket) error {
 func (s *Service) writeChangeTicket(p *server.PageRequest, t heldTicket, wrong map[string]string) error {
 	spec := &p.View.Event.Spec
 	c := s.choicesFor(p.Request, t.link, t.Ticket)
-	v := page.ChangeTicketView{Frame: p.Frame, Event: present.EventHead(p), Seat: present.Seat(p, t.Ticket),
+	v := page.ChangeTicketView{Frame: p.Frame, Event: present.EventHeadOn(p, t.Days), Seat: present.Seat(p, t.Ticket),
 		Action: t.link.changePath(t.Ticket), Tickets: t.link.path(""), Mail: p.PostFormValue("mail"), Errors: wrong,
 		CanPassOn: c.passOn, PassOnUntil: deadline(p, spec.Transfers), CanReturn: c.canReturn,
 		ReturnUntil: deadline(p, spec.Resale), Returned: c.returned}
@@ -179,7 +181,8 @@ func (s *Service) acceptPage(r *server.Request, link offerLink) error {
 }
 
 func (s *Service) writeAccept(p *server.PageRequest, link offerLink, wrong map[string]string) error {
-	v := page.AcceptView{Frame: p.Frame, Event: present.EventHead(p), Seat: present.Seat(p, link.ticket()),
+	v := page.AcceptView{Frame: p.Frame, Event: present.EventHeadOn(p, link.ticket().Days),
+		Seat:   present.Seat(p, link.ticket()),
 		Action: p.URL.RequestURI(), Until: acceptDeadline(p, link.transfer),
 		Name: p.PostFormValue("name"), Errors: wrong}
 	for q, seat := range checkout.FriendQuestions(p.View.Event, link.ticket()) {

@@ -335,7 +335,8 @@ type CheckoutView struct {
 	Event    EventHead
 	State    CheckoutState
 	Hold     Hold
-	ByBallot bool // the phase is a ballot: the seats cannot be changed, and a buyer who gives them up gets no others
+	Units    []holdfast.SeatIndex // of the hold, with its extras
+	ByBallot bool                 // the phase is a ballot: the seats cannot be changed, and a buyer who gives them up gets no others
 	Bill
 	Extras    []Extra
 	Questions []QuestionGroup
@@ -403,8 +404,9 @@ const (
 // OrderView is an order with its tickets: /o/ORDER.
 type OrderView struct {
 	Frame
-	ForStaff bool   // the page has no forms
-	Verify   string // if it is set, the visitor must go to this page before returning the order
+	ForStaff     bool   // the page has no forms
+	Verify       string // if it is set, the visitor must go to this page before returning the order
+	CannotVerify bool   // the visitor would have to, but the site sends no mail
 	TicketList
 	Order holdfast.OrderID
 	Code  holdfast.OrderCode

@@ -22,6 +22,11 @@ import (
 // EventHead returns the title, date and venue of the page's event.
 func EventHead(p *server.PageRequest) page.EventHead { return headOfTranslated(p, &p.View.Event.Spec) }
 
+// EventHeadOn is EventHead for a page about a ticket that is for some days of a festival.
+func EventHeadOn(p *server.PageRequest, days holdfast.DaySet) page.EventHead {
+	return headOfTranslated(p, eventinfo.OnDays(&p.View.Event.Spec, days))
+}
+
 // EventHeadOf is EventHead for any event, which may be of another organization.
 func EventHeadOf(p *server.PageRequest, spec *eventspec.Spec) page.EventHead {
 	return headOfTranslated(p, p.BrandOf(spec.Organization).Spec(p.Locale, spec))

@@ -2,7 +2,6 @@ package queue
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"math"
 	"time"
@@ -70,7 +69,7 @@ func (b *BeaconFetcher) drawNextBallot(ctx context.Context, d *upcomingDraw, idl
 func (b *BeaconFetcher) drawBallot(ctx context.Context, d *upcomingDraw, ballot *holdfast.Ballot) (err error) {
 	draw := &command.DrawBallot{}
 	if ballot.Round == 0 {
-		_, _ = rand.Read(draw.Secret[:]) // crypto/rand does not fail
+		draw.Secret = b.BallotSecret(ballot.Digest[:])
 	} else if draw.Beacon, err = b.fetch(ctx, &ballot.Beacon, ballot.Round); err != nil {
 		return err
 	}

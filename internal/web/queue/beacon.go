@@ -44,6 +44,8 @@ type BeaconFetcher struct {
 	Log          *slog.Logger
 	Now          func() time.Time
 	PollInterval time.Duration // 0 means beaconPollInterval
+	// BallotSecret returns the randomness for a ballot without a beacon that has this digest.
+	BallotSecret func(digest []byte) holdfast.QueueSecret
 	// PaymentsPerSecond returns the limit of a payment account, or 0 if it is unknown. It may be nil.
 	PaymentsPerSecond func(account string) float64
 

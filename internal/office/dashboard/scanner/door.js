@@ -148,8 +148,9 @@ export class Door extends EventTarget {
     if (code && code.event !== this.list.event) return { verdict: "wrong_event" };
     const t = this.#ticket(code?.ticket ?? ticket, code?.voucher);
     scan.version = code?.version;
-    const verdict = verdictOf(t, code, { out, vouchers, admits: this.entrance(door)?.tiers, day: this.#dayAt(scan.at),
-      over: scan.at >= Date.parse(this.list.ends) });
+    const unknownDoor = !this.entrance(door) && this.list.entrances?.some((entrance) => entrance.tiers);
+    const verdict = verdictOf(t, code, { out, vouchers, admits: this.entrance(door)?.tiers, unknownDoor,
+      day: this.#dayAt(scan.at), over: scan.at >= Date.parse(this.list.ends) });
     const answer = { verdict, ticket: t.ticket, offline: true, unlisted: !t.seat };
     if (verdict !== "unknown" && !(code?.version > (t.version ?? 0))) answer.seat = t.seat;
     if (verdict === "already_in") Object.assign(answer, { other_door: t.door, other_at: new Date(t.since * 1000) });

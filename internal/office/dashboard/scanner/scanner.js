@@ -9,7 +9,7 @@ const door = new Door(document.body.dataset.event);
 const started = door.start();
 
 const tones = { welcome: "good", goodbye: "out", already_in: "warn", not_in: "warn", voucher: "warn", not_voucher: "warn",
-  wrong_door: "warn" };
+  wrong_door: "warn", unknown_door: "warn" };
 const toneOf = (verdict) => tones[verdict] ?? "bad";
 const titleOf = (verdict) => verdicts[verdict]?.Title ?? verdict;
 const join = (...parts) => parts.filter(Boolean).join(" · ");
@@ -237,7 +237,10 @@ function remember(name, value) {
 }
 
 $("#door").value = remember("door") ?? $("#door").value;
-if ($("#door").selectedIndex < 0) $("#door").selectedIndex = 0; // it was a door of another event
+if ($("#door").selectedIndex < 0) { // the door has another name now, or was one of another event
+  if ($("#door [data-takes]")) $("#door").prepend(new Option("Choose…"));
+  $("#door").selectedIndex = 0;
+}
 $("#door").onchange = () => {
   remember("door", doorName());
   showReady();

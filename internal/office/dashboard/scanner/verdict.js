@@ -2,9 +2,11 @@
 
 // verdictOf decides a scan of the right event. t is the ticket as the offline list has it; it has no seat if the list lacks
 // it. code is what was read, or nothing if staff have chosen the ticket by hand. over says that the event has ended. admits
-// lists the door's tiers, if it is for certain ones, and day is the number of the event's current day.
-export function verdictOf(t, code, { out, vouchers, admits, day, over }) {
+// lists the door's tiers, if it is for certain ones, and day is the number of the event's current day. unknownDoor says
+// that the event has such doors, and does not list this one.
+export function verdictOf(t, code, { out, vouchers, admits, unknownDoor, day, over }) {
   if (t.seat ? code && code.check !== t.check : !code || admits) return "unknown";
+  if (unknownDoor && !out) return "unknown_door";
   if (!admits && Boolean(code?.voucher ?? t.voucher) !== vouchers) return vouchers ? "not_voucher" : "voucher";
   if (admits && !admits.includes(t.tier ?? 0) && (!out || t.voucher)) return "wrong_door";
   if (!out && t.days && !t.days.includes(day)) return over ? "event_over" : "wrong_day";

@@ -46,7 +46,9 @@ async function start() {
   const f = form.elements;
   const group = prefix => Object.fromEntries([...new FormData(form)].filter(([name]) => name.startsWith(prefix)).map(([name, value]) => [name.slice(prefix.length), value]));
   const details = { mail: f.mail.value, name: f.name.value, promo: f.promo.value, answers: group('answers.'), billing: group('billing.') };
+  Object.assign(details, { seats: f.seats.value.match(/\d+/g)?.map(Number), total_minor: Number(f.total.value) });
   const r = await api('POST', `${hold}/checkout`, details, idempotencyKey ||= newKey());
+  if (r.body.error?.code === 'hold_changed') return void form.submit(); // its answer is the new order, with what was typed
   if (!r.ok) {
     if (!undecided(r)) idempotencyKey = null; // the server has decided: the next press of Pay is a new request
     const field = f[r.body.error?.field];

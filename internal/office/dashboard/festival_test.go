@@ -1,0 +1,98 @@
+package dashboard_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+const dunes = "/dashboard/events/dunes"
+
+// newFestival puts the editor's festival on sale, and returns the browser of its owner. Its first day is Friday, 5 July 2041.
+func newFestival(t *testing.T) *browser {
+	t.Parallel()
+	b := newSite(t).as(holdfast.RoleOwner)
+	b.form("/dashboard/new").send("title", "Dunes", "starts", "2041-07-05T14:00", "venue.name", "Beach",
+		"venue.time_zone", "UTC", "hall.template", "festival").saved()
+	b.post(dunes+"/edit/publish", "open", "yes").want(200, "published and on sale")
+	return b
+}
+
+// sellAtFestival sells one ticket of a kind for cash.
+func (b *browser) sellAtFestival(kind string) holdfast.Order {
+	b.Helper()
+	event := b.named("dunes").EventRef
+	hold := b.post(dunes+"/sell", "do", "add", "count", "1", "offer", kind).want(200).find(holdField)
+	id, err := holdfast.ParseHoldID(hold)
+	b.must(err)
+	h, err := b.client.GetHold(b.Context(), event, id)
+	b.must(err)
+	_, err = b.client.Sell(b.Context(),
+		client.SellRequest{Event: event, Hold: id, SaleKind: holdfast.SoldForCash, Amount: h.Total()})
+	b.must(err)
+	order, err := b.client.GetOrder(b.Context(), event, id.Order())
+	b.must(err)
+	return order
+}
+
+func (b *browser) wantFestivalTimes(starts, ends string) {
+	b.Helper()
+	if got := b.named("dunes").Spec.Details; got.Starts.Local != starts || got.Ends.Local != ends {
+		b.Errorf("the festival lasts from %s to %s, want %s to %s", got.Starts.Local, got.Ends.Local, starts, ends)
+	}
+}
+
+func TestAFestivalBeginsAndEndsWithItsDays(t *testing.T) {
+	b := newFestival(t)
+	b.sellAtFestival("Festival pass")
+	details := dunes + "/edit/details"
+	b.form(details).send("days[Friday].starts", "2041-07-05T17:00").is(200, "Every buyer gets a mail").confirm()
+	b.wantFestivalTimes("2041-07-05 17:00", "2041-07-08 04:00")
+	b.form(details).send("add", "days").
+		send("days[#1].name", "Thursday", "days[#1].starts", "2041-07-04T18:00", "days[#1].ends", "2041-07-04T23:00").confirm()
+	b.wantFestivalTimes("2041-07-04 18:00", "2041-07-08 04:00")
+
+	// Sunday is called off. Its own tickets must not turn into passes unnoticed; camping just loses a night.
+	b.form(details).send("days[Sunday].remove", "on").is(422, "“Sunday ticket” is only for")
+	b.form(dunes+"/edit/prices").send("tiers[Sunday%20ticket].days", "Saturday").confirm()
+	b.form(details).send("days[Sunday].remove", "on").confirm()
+	b.wantFestivalTimes("2041-07-04 18:00", "2041-07-07 04:00")
+
+	// Other days altogether are a postponement, which gives buyers the right to a refund.
+	b.form(details).send("days[Thursday].remove", "on",
+		"days[Friday].starts", "2041-07-12T14:00", "days[Friday].ends", "2041-07-13T04:00",
+		"days[Saturday].starts", "2041-07-13T14:00", "days[Saturday].ends", "2041-07-14T04:00").is(422, "postpone")
+}
+
+func TestADayTicketBecomesAPassOnlyAfterAWarning(t *testing.T) {
+	b := newFestival(t)
+	b.sellAtFestival("Sunday ticket")
+	f := b.form(dunes + "/edit/prices")
+	f.values.Del("tiers[Sunday%20ticket].days")
+	f.send().is(200, "People have tickets", "becomes a pass for all days")
+}
+
+func TestAHolderOfAFullDayCanMoveToAPass(t *testing.T) {
+	b := newFestival(t)
+	saturday := dunes + "/orders/" + b.sellAtFestival("Saturday ticket").ID.String() + "/move"
+	sunday := dunes + "/orders/" + b.sellAtFestival("Sunday ticket").ID.String() + "/move"
+	b.form(dunes+"/edit/details").send("days[Saturday].capacity", "1").confirm()
+	b.post(sunday, "ticket", "1", "standing", "Festival pass").want(200, "has no places left")
+	b.get(saturday).want(200, "<option>Festival pass")
+	b.post(saturday, "ticket", "1", "standing", "Festival pass").want(200, "The tickets were moved")
+}
+
+// A scanner that is still set to the old name of an entrance must not become a door for everyone.
+func TestARenamedEntranceAdmitsNobodyByItsOldName(t *testing.T) {
+	b := newFestival(t)
+	pass := b.sellAtFestival("Festival pass").Code.String() + "-1"
+	b.form(dunes+"/edit/checkout").send("entrances[Camp%20site].name", "Tents").confirm()
+	b.ahead.Add(int64(2 * time.Second))
+	for _, c := range [][2]string{{"Camp site", "unknown_door"}, {"Tents", "wrong_door"}, {"main gate", "welcome"}} {
+		scan := strings.NewReader(`{"ticket": "` + pass + `", "door": "` + c[0] + `"}`)
+		b.read(b.http.Post(b.url+"/dashboard/api/events/dunes/scans", "application/json", scan)).want(200, `"`+c[1]+`"`)
+	}
+}
