@@ -187,9 +187,8 @@ func (s *entrySearch) offer(e *event, slot uint32, state entryState) uint32 {
 		buyerSlot = m.addBuyer(e, entry.Buyer)
 	}
 	rules := &e.spec.Phases[e.spec.PhaseOfBallot(&b.key)].Ballot
-	mailAtMs := m.state.wallMs + m.state.clock.Until(mailAt).Milliseconds()
 	s.steps += 2 * holdSteps
-	return m.addOfferedHold(e, entry.ID.BallotOffer(e.id), buyerSlot, mailAt+clockFromMs(e.offerMsAt(mailAtMs, rules.PayWithin())))
+	return m.addOfferedHold(e, entry.ID.BallotOffer(e.id), buyerSlot, m.offerDeadline(e, mailAt, rules.PayWithin()))
 }
 
 // takeBackBallotOffers lets the entries with an unpaid offer for a date wait again at their positions, because the date is being

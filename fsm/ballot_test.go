@@ -480,3 +480,20 @@ func TestARefusedMoveNamesTheBallot(t *testing.T) {
 		t.Errorf("the refusal says: %s", text)
 	}
 }
+
+func TestAnOfferLastsUntilItsMailHasLeft(t *testing.T) {
+	s := newBallotShard(t)
+	s.enterMany(1, rowOfLeft)
+	s.decide()
+	fail := func() {
+		mail := s.mailsFor(holdfast.NotificationBallotOffer)[0]
+		s.must(holdfast.OK, &command.AckEffect{Effect: mail.ID, Result: holdfast.EffectRetry, Amount: eur(0), ErrorCode: "greeting"})
+	}
+	for range 6 {
+		fail()
+		s.wait(payWithinMs / 2)
+	}
+	equal(t, "the entry while the mail server is down", s.entryStates(1), "offered")
+	s.wait(32_000 + payWithinMs/2)
+	equal(t, "the entry after the time to pay", s.entryStates(1), "missed")
+}

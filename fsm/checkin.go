@@ -563,7 +563,7 @@ func (x *scanRecord) read(f *frame.Reader) {
 	x.GivenUp = f.Bool()
 	x.DoorBytes = f.U8()
 	if x.DoorBytes > holdfast.DoorBytesMax || x.Verdict == 0 || x.Verdict == holdfast.ScanInvalid ||
-		x.Verdict > holdfast.ScanUnknownDoor {
+		x.Verdict > holdfast.ScanMoved {
 		f.Fail("a scan with the verdict %d and a door of %d bytes", x.Verdict, x.DoorBytes)
 		x.DoorBytes = 0
 	}

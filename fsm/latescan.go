@@ -13,7 +13,7 @@ import (
 func (m *Machine) judgeAtItsTime(e *event, x *scanRecord) bool {
 	switch x.Verdict {
 	case holdfast.ScanPassedOn, holdfast.ScanReplaced, holdfast.ScanRefunded, holdfast.ScanUnpaid, holdfast.ScanDisputed,
-		holdfast.ScanCancelled, holdfast.ScanOnResale, holdfast.ScanWrongEvent:
+		holdfast.ScanCancelled, holdfast.ScanOnResale, holdfast.ScanMoved:
 	default:
 		return false
 	}

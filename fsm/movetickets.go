@@ -116,6 +116,8 @@ func (m *Machine) moveTickets(c *command.MoveTickets) holdfast.Outcome {
 	}
 	newOrder := m.makeOrder(to, newSlot, orderRecord{Kind: holdfast.SoldByMove, State: holdfast.OrderPaid},
 		orderDetails{Quote: m.quote(to, h, nil), MailHash: c.MailHash}, "")
+	first := m.state.orders.At(payer)
+	m.editDetails(newOrder).PayerByHand = first.Payment == 0 && m.state.detailsOf(first).Quote.TotalMinor > 0
 	m.giveOrderTo(to, newSlot, m.state.buyers.At(m.state.holds.At(slot).Buyer).ID)
 
 	m.link(order, newOrder, c.Tickets)

@@ -200,6 +200,7 @@ func (m *Machine) retryLater(slot uint32, code string) {
 	effect.State = holdfast.EffectPending
 	effect.NotBefore = m.state.clock + holdfast.Clock(min(backoffMicros<<min(effect.Tries-1, 12), backoffMicrosMax))
 	m.scheduleEffect(slot)
+	m.keepOfferUntilMailed(effect)
 }
 
 // pollEffect schedules the next status check of a refund or direct debit that the provider is still processing. The

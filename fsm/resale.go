@@ -246,10 +246,12 @@ func (s *state) planResale(e *event, order uint32, index int, t *ticketRecord) r
 	next := s.orders.At(s.holds.At(e.units.Owner(t.Seat)).Order)
 	details := s.detailsOf(next)
 	_, sold := s.ticketAt(next, t.Seat, ^details.Returned)
-	if sold.Reseated || next.Kind == holdfast.SoldComplimentary || next.Kind == holdfast.SoldByMove {
+	amounts := details.Quote.AmountsOf(sold.Line)
+	isGift := next.Kind == holdfast.SoldComplimentary || amounts.PriceMinor > 0 && amounts.PriceMinor+amounts.DiscountMinor == 0
+	if sold.Reseated || isGift || next.Kind == holdfast.SoldByMove {
 		return plan
 	}
-	earned := details.Quote.AmountsOf(sold.Line).Total()
+	earned := amounts.Total()
 	if plan.after.open == 0 { // the fee per order goes back too
 		earned += details.Quote.AmountsOf(details.Quote.OrderFee()).Total()
 	}

@@ -134,6 +134,7 @@ func (s *state) writeDetails(d *orderDetails, f *frame.Writer) {
 	f.U8(uint8(d.InvoiceWay))
 	f.U16(d.InvoiceCashier)
 	f.Bool(d.PayerDisputed)
+	f.Bool(d.PayerByHand)
 	f.Bool(d.PayerOwes)
 	f.U32(uint32(d.EntryCount))
 	for _, entry := range s.entriesOf(d) {
@@ -160,6 +161,7 @@ func (s *state) readDetails(f *frame.Reader) (d orderDetails) {
 	d.InvoiceWay = holdfast.PaymentWay(f.U8())
 	d.InvoiceCashier = f.U16()
 	d.PayerDisputed = f.Bool()
+	d.PayerByHand = f.Bool()
 	d.PayerOwes = f.Bool()
 	for range f.Count("ledger entries", entriesMax) {
 		var entry entryRecord

@@ -209,6 +209,7 @@ type orderDetails struct {
 	// it, and the buyer's tickets get new versions, so the links and codes that were mailed to the old address stop working.
 	TicketVersion uint16
 	PayerDisputed bool // the order came from a move, and the payment for its tickets is disputed
+	PayerByHand   bool // the order came from a move, and its tickets were not paid through the provider
 	PayerOwes     bool // the order came from a move, and its refund is part of the payer's ManualRefundDue
 
 	// The last fields are used only by orders without a payment record, such as invoiced ones.

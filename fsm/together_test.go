@@ -68,7 +68,21 @@ func TestAResaleRefundsNoMoreThanItEarns(t *testing.T) {
 		s.paidOrder("pi_2", 0)
 		o := s.orderOf(first)
 		equal(t, "the refund", o.Ledger.Owed+o.Ledger.Refunded, min(price, o.Amount.AmountMinor))
+		equal(t, "the fees of an event that has none", s.figures().Total.FeesMinor, 0)
 	}
+}
+
+func TestASeatThatACodeGivesAwayIsRefundedInFull(t *testing.T) {
+	s := newCheckout(t, func(spec *eventspec.Spec) {
+		spec.Resale.Enabled = true
+		spec.PaymentRules.Promos = []eventspec.Promo{{Code: holdfast.PromoCode{7}, Bps: eventspec.BpsMax}}
+	})
+	first := s.paidOrder("pi_1", 0)
+	s.must(holdfast.OK, &command.ReturnTicket{Order: first, Ticket: 1})
+	s.must(holdfast.OK, &command.Sell{Hold: s.hold(2, 0).Hold, SaleKind: holdfast.SoldWithoutCharge, Amount: eur(0),
+		Promo: holdfast.PromoCode{7}})
+	o := s.orderOf(first)
+	equal(t, "the refund", o.Ledger.Owed+o.Ledger.Refunded, o.Amount.AmountMinor)
 }
 
 func TestTheTillCountsAPayoutInItsOwnWay(t *testing.T) {

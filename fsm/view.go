@@ -213,6 +213,7 @@ func (s *state) orderView(slot uint32) holdfast.Order {
 		Entries:        s.entryViews(o, &details),
 		Transfers:      s.transferViews(&details),
 		Disputed:       s.isDisputed(o),
+		PayerByHand:    details.PayerByHand,
 		PayerOwes:      details.PayerOwes,
 		Amounts:        details.Quote.Amounts(),
 		OrderFee:       details.Quote.AmountsOf(details.Quote.OrderFee()),

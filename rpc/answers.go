@@ -96,7 +96,7 @@ func (r *reading) event(c *query.Call, _ query.None) (e view.Event, err error) {
 }
 
 // paymentAccounts returns the accounts that running frontends serve. For a user, it leaves out those that neither their
-// organization nor the event has.
+// organization nor the event has. If that is all of them, one zero account says that frontends are running.
 func (r *reading) paymentAccounts(c *query.Call, spec *eventspec.Spec) []holdfast.PaymentAccount {
 	accounts := r.node.PaymentAccounts(c.Shard)
 	if c.User.Role == holdfast.NoRole {
@@ -106,9 +106,13 @@ func (r *reading) paymentAccounts(c *query.Call, spec *eventspec.Spec) []holdfas
 	_, _ = r.node.ReadDirectory(r.ctx, true, func(m *directory.Machine) {
 		own = m.PaymentAccountsOf(c.User.Organization)
 	})
-	return slices.DeleteFunc(slices.Clone(accounts), func(a holdfast.PaymentAccount) bool {
+	shown := slices.DeleteFunc(slices.Clone(accounts), func(a holdfast.PaymentAccount) bool {
 		return a.Name != spec.PaymentRules.Account && !slices.Contains(own, a.Name)
 	})
+	if len(shown) == 0 && len(accounts) > 0 {
+		return make([]holdfast.PaymentAccount, 1)
+	}
+	return shown
 }
 
 func (r *reading) plan(c *query.Call, q query.PlanRequest) (p view.Plan, err error) {

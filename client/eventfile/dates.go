@@ -135,7 +135,8 @@ func withPrices(s eventspec.Spec, pricesMinor map[string]int64) eventspec.Spec {
 	return s
 }
 
-// splitPrices returns the prices that most dates have for each tier, and those of each date that differ from them.
+// splitPrices returns the prices that most dates have for each tier, and those of each date that differ from them. Of
+// prices that are equally common, that of the earlier date counts.
 func splitPrices(specs []eventspec.Spec) (usual map[string]int64, own []map[string]int64) {
 	type tierPrice struct {
 		tier  string
@@ -143,7 +144,7 @@ func splitPrices(specs []eventspec.Spec) (usual map[string]int64, own []map[stri
 	}
 	dates := map[tierPrice]int{}
 	usual = map[string]int64{}
-	for _, s := range specs {
+	for _, s := range slices.Backward(specs) {
 		for _, t := range s.Tiers {
 			dates[tierPrice{t.Name, t.PriceMinor}]++
 			if dates[tierPrice{t.Name, t.PriceMinor}] >= dates[tierPrice{t.Name, usual[t.Name]}] {

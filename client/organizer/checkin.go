@@ -73,7 +73,7 @@ type ScanRef struct {
 type Scan struct {
 	ID string `json:"id,omitempty"`
 	// Verdict is welcome, goodbye, already_in, not_in, unknown, wrong_event, event_over, voucher, not_voucher, passed_on,
-	// replaced, refunded, on_resale, unpaid, disputed, cancelled, wrong_day, wrong_door, unknown_door or invalid.
+	// replaced, refunded, on_resale, unpaid, disputed, cancelled, wrong_day, wrong_door, unknown_door, moved or invalid.
 	Verdict   string    `json:"verdict"`
 	Passes    bool      `json:"passes"`  // the guest may go through the door
 	Message   string    `json:"message"` // the verdict in a few words of English

@@ -37,6 +37,17 @@ func (row *Row) Position(seat uint32) (uint32, bool) {
 	return uint32(row.Placements[seat].Position), !row.Placements[seat].Removed
 }
 
+// IsSectionRemoved reports whether all places of a section without seats are removed.
+func (s *Spec) IsSectionRemoved(section holdfast.SectionIndex) bool {
+	left := s.Sections[section].Capacity
+	for _, r := range s.Removed {
+		if r.Section == section {
+			left -= min(r.Units, left)
+		}
+	}
+	return left == 0
+}
+
 // RemovedUnits counts the removed seats and standing places by location. Each removed seat has its own entry, with
 // count 1. Standing places are counted in one entry per section, with Row and Seat 0 in the key.
 func (s *Spec) RemovedUnits() map[SeatLocation]int {

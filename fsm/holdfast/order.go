@@ -35,8 +35,9 @@ type Order struct {
 	// several times, the order that paid for it lists each step.
 	PaidBy  *DateMove  `cbor:",omitempty"`
 	MovedTo []DateMove `cbor:",omitempty"`
-	// PayerOwes says that staff have yet to pay out this order's refund, which the Ledger of PaidBy has as owed.
-	PayerOwes bool `cbor:",omitzero"`
+	// PayerByHand says that PaidBy was not paid through the provider. PayerOwes says that staff have yet to pay out this
+	// order's refund, which the Ledger of PaidBy has as owed.
+	PayerByHand, PayerOwes bool `cbor:",omitzero"`
 	// Cashier names the user or operator who sold the order, as the audit log does. It is empty for a sale in the shop.
 	Cashier string `cbor:",omitzero"`
 	// InvoiceOpen is true until the order's invoice is paid or cancelled. The tickets are valid meanwhile.

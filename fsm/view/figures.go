@@ -294,21 +294,17 @@ func (t *Tally) AddOrder(o *holdfast.Order, dayOf func(ms int64) string) {
 	}
 }
 
-// RevenueEntries returns an order's ledger as reports count it. The ledger books money that went back without a ticket as a
-// discount. Here it takes the prices first and then the fees, so that the fees of an order never exceed its revenue. The
-// caller must not change the result.
+// RevenueEntries returns an order's ledger as reports count it. The ledger books all that the organizer keeps of a refunded
+// ticket as fees, and money that went back without a ticket as a discount. Here an order's fees are never more than it was
+// charged, nor more than its revenue. The caller must not change the result.
 func RevenueEntries(o *holdfast.Order) []holdfast.LedgerEntry {
 	var entries []holdfast.LedgerEntry
-	var prices, fromFees int64 // so far
+	var booked holdfast.Amounts
+	var moved int64 // from the fees to the prices, so far
 	for i, entry := range o.Entries {
-		credit := len(entry.Parts) - 1 // without one, the refund of a ticket has used up the prices
-		for at, part := range entry.Parts {
-			prices += part.Amounts.PriceMinor + part.Amounts.DiscountMinor
-			if part.Kind == holdfast.PartCredit {
-				credit = at
-			}
-		}
-		shift := max(-prices, 0) - fromFees
+		booked = booked.Plus(entry.Amounts())
+		fees := min(booked.FeesMinor, o.Amounts.FeesMinor, booked.Total()-booked.TaxMinor)
+		shift := booked.FeesMinor - fees - moved
 		if shift == 0 {
 			continue
 		}
@@ -316,9 +312,10 @@ func RevenueEntries(o *holdfast.Order) []holdfast.LedgerEntry {
 			entries = slices.Clone(o.Entries)
 		}
 		entries[i].Parts = slices.Clone(entry.Parts)
-		entries[i].Parts[credit].Amounts.DiscountMinor += shift
-		entries[i].Parts[credit].Amounts.FeesMinor -= shift
-		fromFees += shift
+		last := &entries[i].Parts[len(entry.Parts)-1] // parts without a ticket come last
+		last.Amounts.DiscountMinor += shift
+		last.Amounts.FeesMinor -= shift
+		moved += shift
 	}
 	if entries == nil {
 		return o.Entries

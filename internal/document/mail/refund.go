@@ -24,6 +24,10 @@ func (v *messageView) addRefund(data *messageData) {
 		add(tr.Text("We have refunded {amount}. It can take a few days until your bank shows the refund.",
 			"amount", tr.Money(amount)))
 	}
+	if kept := keptByLatestRefund(data.Entries); kept > 0 && len(data.about) > 0 {
+		add(tr.Text("{amount} of what you paid is not refunded. That can be fees, or what a returned seat has sold for less.",
+			"amount", tr.Money(holdfast.Money{AmountMinor: kept, Currency: data.Total.Currency})))
+	}
 	if data.WasNeverPaid() {
 		add(tr.Text("Your invoice is cancelled. You owe nothing."))
 	}
@@ -73,4 +77,20 @@ func refundedFor(entries []holdfast.LedgerEntry, ticket holdfast.TicketNumber) i
 		}
 	}
 	return 0
+}
+
+// keptByLatestRefund returns what the organizer has kept of the tickets of an order's latest refund, in minor units.
+func keptByLatestRefund(entries []holdfast.LedgerEntry) (minor int64) {
+	for _, entry := range slices.Backward(entries) {
+		if entry.Kind != holdfast.LedgerRefund {
+			continue
+		}
+		for _, part := range entry.Parts {
+			if part.Kind == holdfast.PartKeptFees {
+				minor += part.Amounts.Total()
+			}
+		}
+		break
+	}
+	return minor
 }

@@ -238,7 +238,7 @@ func New(o holdfast.Order, spec eventspec.Spec, layout *eventspec.Layout) Summar
 		order:         o,
 		layout:        layout,
 	}
-	s.PaidExternally = o.Amount.AmountMinor > 0 &&
+	s.PaidExternally = o.PayerByHand || o.Amount.AmountMinor > 0 &&
 		(o.SaleKind.ByStaff() || !spec.PaymentRules.Enabled())
 	for _, t := range o.Tickets {
 		s.Tickets = append(s.Tickets, NewTicket(layout, o.Code, t))

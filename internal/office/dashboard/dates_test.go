@@ -2,12 +2,14 @@ package dashboard_test
 
 import (
 	"path"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
@@ -166,5 +168,50 @@ func TestADateGetsItsOwnPriceInTheForm(t *testing.T) {
 		if got := s.named(name).Spec.Tiers[0].PriceMinor; got != want {
 			t.Errorf("%s costs %d, want %d", name, got, want)
 		}
+	}
+}
+
+func TestARepeatedDateCostsWhatItsOriginalDoes(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	owner := s.as(holdfast.RoleOwner)
+	addDates(owner)
+	owner.form(gala+"/edit/details").send("dates["+secondDate+"].price.stalls", "40").confirm()
+	owner.post("/dashboard/events/"+secondDate+"/edit/copy", "weeks", "1").want(200)
+	if got := s.named("gala-2041-03-20-1930").Spec.Tiers[0].PriceMinor; got != 40_00 {
+		t.Errorf("the new date costs %d", got)
+	}
+}
+
+// A show has no record of its own, so its price is read from its dates.
+func TestTheFirstDateDecidesWhichOfTwoPricesIsTheShows(t *testing.T) {
+	t.Parallel()
+	owner := newSite(t).as(holdfast.RoleOwner)
+	owner.form(gala+"/edit/details").send("add", "dates").send("starts", "2041-03-12T19:30", "venue.name", "Hall",
+		"venue.time_zone", "Europe/Berlin", "dates[#1].starts", "2041-03-13T19:30").confirm()
+	owner.form(gala+"/edit/details").send("dates["+secondDate+"].price.stalls", "10").confirm()
+	if got := owner.form(gala + "/edit/prices").values.Get("tiers[stalls].price"); got != "25.00" {
+		t.Errorf("the show costs %s", got)
+	}
+}
+
+func TestAMovedTicketIsCalledSoAtItsOldDoorAndIsNotPromisedAReturn(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	owner := s.as(holdfast.RoleOwner)
+	addDates(owner)
+	payer, moved := s.moveSecondTicket(owner)
+	code := owner.get(payer).find(`<strong>(\w+)</strong> · <code>ord_`)
+	scan := strings.NewReader(`{"ticket": "` + code + `-2", "door": "North"}`)
+	owner.read(owner.http.Post(s.url+"/dashboard/api/events/gala/scans", "application/json", scan)).want(200, `"verdict":"moved"`)
+
+	// It was paid in cash, which only staff can give back.
+	id, err := holdfast.ParseOrderID(path.Base(moved))
+	s.must(err)
+	date := s.named(secondDate)
+	o, err := s.client.GetOrder(s.Context(), date.EventRef, id)
+	s.must(err)
+	if !ordersummary.New(o, date.Spec, date.Layout).PaidExternally {
+		t.Error("pages and mails take the order for one that the provider can refund")
 	}
 }

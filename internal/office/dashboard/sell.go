@@ -57,6 +57,9 @@ func (req *request) basket() (holdfast.Hold, error) {
 // WithoutFees reports whether the cashier leaves out the fees of the online shop.
 func (req *request) WithoutFees() bool { return req.FormValue("without_fees") != "" }
 
+// HeldUntil returns the venue's time at which a basket expires.
+func (req *request) HeldUntil(h holdfast.Hold) string { return req.Clock(time.Now().Add(h.Remaining)) }
+
 // HasFees reports whether the event charges any.
 func (req *request) HasFees() bool {
 	rules := &req.Event.Spec.PaymentRules
@@ -118,6 +121,13 @@ func (req *request) renderSell(refused error) (err error) {
 func (req *request) saleProblem(err error) string {
 	if r, ok := errors.AsType[*holdfast.Refusal](err); ok && len(r.Unavailable) > 0 && r.Reason == "" {
 		return "No longer free: " + req.Event.Layout.Labels(r.Unavailable) + "."
+	}
+	const moneyBack = " If you have taken money for it, give it back"
+	switch {
+	case errors.Is(err, holdfast.HoldExpired):
+		return "The basket has expired, and nothing was sold." + moneyBack + ", or choose the seats again and press the same button."
+	case errors.Is(err, holdfast.HoldAlreadySold):
+		return "This basket is sold already, perhaps by a colleague: look under Orders." + moneyBack + "."
 	}
 	e := *req.explain(err)
 	e.Field = map[string]string{"name": "name", "mail": "mail address"}[e.Field]
@@ -402,7 +412,7 @@ func (d *Dashboard) completeSale(req *request) error {
 		given, err := holdfast.ParseMoney(strings.Replace(text, ",", ".", 1), req.Event.Spec.Currency)
 		if err != nil || given.AmountMinor < total {
 			return req.renderSell(
-				apierror.Invalid("cash", "the cash is no amount, or less than the total; nothing was sold"))
+				apierror.Invalid("cash", "the cash must be an amount, and not less than the total; nothing was sold"))
 		}
 		next.Set("given", strconv.FormatInt(given.AmountMinor, 10))
 	}

@@ -36,13 +36,13 @@ func TestCashierSellsOnceAndPaysOut(t *testing.T) {
 
 	sale := []string{"hold", hold, "by", "cash", "name", "Ann Müller", "mail", "ann@example.org"}
 	b.post(gala+"/sell/complete", append(sale, "total", "5100")...).want(400, "cost 61.00 EUR now", "Ann Müller")
-	b.post(gala+"/sell/complete", append(sale, "total", "6100", "cash", "50")...).want(400, "less than the total")
+	b.post(gala+"/sell/complete", append(sale, "total", "6100", "cash", "50")...).want(400, "not less than the total")
 	order := ""
 	for range 2 {
 		order = b.post(gala+"/sell/complete", append(sale, "total", "6100", "cash", "70,50")...).
 			want(200, "change €9.50", "by mail").find(`/orders/(ord_\w+)/tickets.pdf`)
 	}
-	b.post(gala+"/sell/complete", "hold", hold, "by", "card", "total", "6100").want(409)
+	b.post(gala+"/sell/complete", "hold", hold, "by", "card", "total", "6100").want(409, "sold already", "give it back")
 	if e := s.current(); e.Orders != 1 || e.Total.Sold != 3 {
 		t.Fatalf("%d orders with %d seats", e.Orders, e.Total.Sold)
 	}
@@ -195,4 +195,13 @@ func TestPayoutsCountInTheirOwnWay(t *testing.T) {
 	b.post(cash+"/refund", "owed", "1", "by", "transfer").want(200, "Refunded: €25.00")
 	b.post(invoice+"/refund", "owed", "1", "reference", "till 1").want(200, "Refunded: €50.00")
 	b.get(takings).want(200, "<td>€50.00<td>€50.00<td><b>€25.00", "<td>Transfer<td>0<td>0<td>€0.00<td>€0.00<td>€25.00")
+}
+
+func TestAnExpiredBasketDoesNotSayThatNothingWasCharged(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	b := s.as(holdfast.RoleBoxOffice)
+	hold := b.post(gala+"/sell", "seat", "0").want(200, "Held until").find(holdField)
+	s.cluster.Advance(time.Hour)
+	b.post(gala+"/sell/complete", "hold", hold, "by", "card", "total", "2500").want(410, "give it back").lacks("charged")
 }

@@ -115,7 +115,24 @@ func checkPrices(e *view.Event) Result {
 	if e.CodesHidden() {
 		return Result{Check: "prices", Skipped: true, Advice: "not checked: your role may not see the event's codes"}
 	}
-	return Result{Check: "prices", Problem: errorText(e.Spec.ValidateNew())}
+	return Result{Check: "prices", Problem: errorText(e.Spec.ValidateNew()), Advice: checkEarlyPrices(&e.Spec)}
+}
+
+// checkEarlyPrices finds an early price that is none: for a price type that it has forgotten, or on a date with a lower price.
+func checkEarlyPrices(s *eventspec.Spec) string {
+	for _, step := range s.Prices.Steps {
+		for t, minor := range step.TypeMinor {
+			if minor <= s.NormalPrice(step.Tier.Index(), holdfast.PriceTypeIndex(t)) {
+				continue
+			}
+			name := s.Tiers[step.Tier.Index()].Name
+			if len(s.Prices.Types) > 0 {
+				name += ", " + s.Prices.Types[t].Name
+			}
+			return fmt.Sprintf("%q costs more than the normal price of %s: lower it, unless you mean that", step.Name, name)
+		}
+	}
+	return ""
 }
 
 // Payable returns an error if buyers could not pay: the event has prices, but no running frontend serves its payment
@@ -127,13 +144,12 @@ func Payable(s *eventspec.Spec, accounts []holdfast.PaymentAccount, requireFront
 	if !priced || len(accounts) == 0 && !requireFrontend || slices.Contains(accounts, wanted) {
 		return nil
 	}
-	served := "no frontend with a payment provider is running"
-	if len(accounts) > 0 {
-		var all []string
-		for _, a := range accounts {
-			all = append(all, fmt.Sprintf("account %s in mode %s", a.Name, a.Mode))
-		}
-		served = "the frontends take money for " + strings.Join(all, " and ")
+	served := "this site takes no money for that"
+	switch {
+	case len(accounts) == 0:
+		served = "no frontend with a payment provider is running"
+	case len(accounts) == 1 && accounts[0].Name != "": // several would include those of other organizations
+		served = fmt.Sprintf("the frontends take money for account %s in mode %s", accounts[0].Name, accounts[0].Mode)
 	}
 	field := "checkout"
 	problem := "is missing"

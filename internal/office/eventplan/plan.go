@@ -39,14 +39,15 @@ func Make(ctx context.Context, c *client.Client, spec eventspec.Spec) (view.Plan
 }
 
 // Refusal returns why a plan must not be applied, or nil. That is the shard's *holdfast.Refusal, or a *holdfast.Error
-// if the sale is open and buyers could not pay after the change.
+// if the sale is open or scheduled, and buyers could not pay after the change.
 func Refusal(p *view.Plan) error {
 	switch {
 	case !p.Changes():
 		return nil
 	case p.Refusal != nil:
 		return p.Refusal
-	case p.Current.Sale == holdfast.SaleOpen:
+	case p.Current.Sale == holdfast.SaleOpen,
+		p.Current.Sale == holdfast.SaleDraft && p.Current.Spec.Status == eventspec.StatusPublished && len(p.Next.Phases) > 0:
 		return eventcheck.Payable(&p.Next, p.Current.PaymentAccounts, false)
 	}
 	return nil

@@ -17,6 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -41,6 +43,9 @@ func copyShow(c *Call, in *organizer.ShowCopy) (list organizer.DateList, _ error
 	if file.Picture, err = c.pictureOf(original); err != nil {
 		return list, err
 	}
+	if err := c.useOwnAccount(&file.Spec); err != nil {
+		return list, err
+	}
 	c.Event = nil
 	p, err := c.planFile(file)
 	if err == nil {
@@ -53,6 +58,20 @@ func copyShow(c *Call, in *organizer.ShowCopy) (list organizer.DateList, _ error
 		return list, err
 	}
 	return c.showDates(p.steps)
+}
+
+// useOwnAccount lets a copy be paid into the organization's own account, as new events are, if it has connected one since the
+// original was made.
+func (c *Call) useOwnAccount(s *eventspec.Spec) error {
+	if !s.PaymentRules.Enabled() || s.Organization == "" {
+		return nil
+	}
+	list, err := conn.AskDirectory(c, c.Client, query.PaymentAccounts, query.PaymentAccountsRequest{Organization: s.Organization})
+	if len(list.Own) > 0 && !slices.Contains(list.Usable[:len(list.Own)], s.PaymentRules.Account) {
+		s.PaymentRules.Account = list.Own[0].Account.ID
+		s.PaymentRules.Mode = list.Own[0].Account.Mode
+	}
+	return err
 }
 
 // checkIsNew refuses a copy that would change an event or join a show. It accepts a repeat of the same request.
@@ -230,12 +249,17 @@ func repeatDate(c *Call, in *organizer.Repetition) (list organizer.DateList, _ e
 	if file.Spec.Details.Picture != c.Event.Spec.Details.Picture {
 		picture = nil // a coming date has the show's picture, and the dates share their shard
 	}
+	var ownPrices map[string]int64
+	if at := slices.IndexFunc(file.Dates, func(d eventfile.DateSpec) bool { return d.Name == c.Event.Name }); at >= 0 {
+		ownPrices = file.Dates[at].PricesMinor
+	}
 	file.Dates = nil
 	for _, start := range starts {
 		startsThen := func(e view.Event) bool { return e.Spec.Details.Starts.UnixMs == start.UnixMilli() }
 		if !slices.ContainsFunc(existing, startsThen) {
 			date := dateLike(&c.Event.Spec, start)
 			date.Venue = c.Event.Spec.Details.Venue
+			date.PricesMinor = ownPrices
 			file.Dates = append(file.Dates, date)
 		}
 	}

@@ -13,6 +13,11 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
 
 func (s *shop) equal(what string, got any, want string) {
@@ -131,4 +136,44 @@ func TestAWeeklyDateKeepsItsLocalTimeWhenTheClocksChange(t *testing.T) {
 		s.refuses(s.owner, stepOf(organizer.RepeatDate, wrong), holdfast.Invalid, text)
 	}
 	s.equal("the dates after the refusals", len(do(s, organizer.ListDates, gala).Items), "4")
+}
+
+func TestACopyIsPaidIntoTheAccountForNewEvents(t *testing.T) {
+	s := newShop(t)
+	do(s, organizer.CreateEvent, fileOf("gala"))
+	account := organization.PaymentAccount{ID: "acct_own", Organization: "acme", Mode: holdfast.ModeTest,
+		PublishableKey: "pk_test_1"}
+	s.must(conn.Of(s.client).SubmitToDirectory(t.Context(), &command.PutPaymentAccount{Account: account, Keys: make([]byte, 64)}))
+	do(s, organizer.CopyShow, organizer.ShowCopy{EventRef: organizer.EventRef{Event: "gala"}, Name: "revival",
+		Starts: []string{"2092-05-02 20:00"}})
+	s.equal("the account", s.spec("revival").PaymentRules.Account, "acct_own")
+}
+
+// The site takes money, but for no account that the organization knows of.
+func TestNoSaleIsScheduledThatNobodyCanPayFor(t *testing.T) {
+	s := newShop(t)
+	e := do(s, organizer.CreateEvent, fileOf("gala"))
+	gala, err := s.client.Event(t.Context(), client.Named(e.Name))
+	s.must(err)
+	for _, account := range []string{"acct_of_a_rival", "acct_of_another"} {
+		_, err = settlement.Lease(t.Context(), s.client, query.LeaseRequest{Shard: gala.Shard, Worker: account, Max: 1,
+			Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Mode: holdfast.ModeTest, Account: account})
+		s.must(err)
+	}
+	action := organizer.EventAction{Event: "gala"}
+	s.refuses(s.owner, stepOf(organizer.PublishEvent, action), holdfast.Invalid, "buyers could not pay")
+	if err := s.send(s.owner, stepOf(organizer.OpenSale, action)); err == nil || strings.Contains(err.Error(), "rival") {
+		t.Errorf("opening the sale gives %v", err)
+	}
+}
+
+func TestAnEarlyPriceAboveTheNormalOneGetsAdvice(t *testing.T) {
+	s := newShop(t)
+	do(s, organizer.CreateEvent, organizer.EventFile{File: `{name: fair, title: Fair, currency: eur, price_types: [{name: Adult}, {name: Child}],
+tiers: [{name: all, price: 50, prices: {Child: 20}, steps: [{name: Early, price: 40, seats: 5}]}],
+sections: [{name: Floor, tier: all, capacity: 9}]}`})
+	checks := fmt.Sprint(do(s, organizer.CheckEvent, organizer.EventRef{Event: "fair"}).Checks)
+	if !strings.Contains(checks, `"Early" costs more than the normal price of all, Child`) {
+		t.Errorf("the checks say %s", checks)
+	}
 }

@@ -196,8 +196,8 @@ func alerts(s *view.Sales) []organizer.Alert {
 	}
 	add(p.StuckPayments, "Payments stuck", "The payment provider refuses them or does not answer. Tell the operator.")
 	add(p.StuckRefunds, "Refunds stuck", "These buyers do not have their money yet. Try again, or return it by hand.")
-	add(p.StuckMails, "Mails refused",
-		"These buyers may lack their tickets. Correct the addresses and send them again.")
+	add(p.StuckMails, "Mails refused", "These people may lack their tickets or their offer. "+
+		"Correct a wrong address and send the mail again; if there are many, ask the operator about the mail server.")
 	add(p.StuckWebhooks, "Webhooks refused", "Your own system has not been told of these orders.")
 	add(p.UnpaidOrders, "Orders unpaid", "The money could not be captured. The buyers are asked to pay again.")
 	add(p.UsedReturns, "Returned tickets that have entered", "They are not refunded unless you refund them.")

@@ -40,7 +40,7 @@ func TestServeABallotFromTheEditor(t *testing.T) {
 
 	o.press(`.steps a[href$="/publish"]`, "ends before the winners' time to pay")
 	o.look("ballot-publish")
-	o.press("#publish", "its ballot has begun")
+	o.press("#publish", "where its ballot stands")
 	o.press(`header a[href$="/ballot"]`, "People can enter until")
 	o.look("ballot-open")
 }

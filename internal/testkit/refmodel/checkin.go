@@ -238,7 +238,7 @@ func (e *modelEvent) verdict(c *command.Scan, atMs int64) (holdfast.Verdict, *mo
 	case status == holdfast.TicketEventCancelled:
 		return holdfast.ScanCancelled, t
 	case status == holdfast.TicketMoved:
-		return holdfast.ScanWrongEvent, t
+		return holdfast.ScanMoved, t
 	case status == holdfast.TicketReturned:
 		return holdfast.ScanOnResale, t
 	case status == holdfast.TicketDisputed:

@@ -142,6 +142,7 @@ func (m *model) ackEffect(e *modelEvent, c *command.AckEffect) holdfast.Outcome 
 		x.tries = x.tries + 1
 		x.code = c.ErrorCode
 		m.tryAgain(x, time.Second<<min(x.tries-1, 20), x.tries >= triesMax)
+		m.keepOffer(x)
 	}
 	if isRefund(x) {
 		m.payOut(p)

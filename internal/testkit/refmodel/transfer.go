@@ -349,6 +349,8 @@ func (h *modelHold) resaleEarns(t *modelTicket) int64 {
 	switch {
 	case sold.reseated, next.kind == holdfast.SoldComplimentary, next.kind == holdfast.SoldByMove:
 		return math.MaxInt64
+	case sold.Amounts.PriceMinor > 0 && sold.Amounts.DiscountMinor == -sold.Amounts.PriceMinor:
+		return math.MaxInt64
 	case len(h.order.openTickets()) == 1:
 		return sold.Amounts.Total() + next.orderFee.Total()
 	}

@@ -287,6 +287,7 @@ func orderView(h *modelHold) holdfast.Order {
 		v.Transfers = append(v.Transfers, *x)
 	}
 	v.PaidBy, v.MovedTo = movesView(h)
+	v.PayerByHand = o.paidBy != nil && o.paidBy.order.payment == nil && o.paidBy.order.bill.totals().Total() > 0
 	v.PayerOwes = o.payerOwes
 	if paid := h.payer().order.payment; paid != nil {
 		v.Disputed = paid.suspends()

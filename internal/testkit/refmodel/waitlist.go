@@ -259,6 +259,28 @@ func (e *modelEvent) mailedOfferTime(mailMs int64, usualMs uint32) time.Duration
 	return ms(usualMs)
 }
 
+// keepOffer gives a buyer the whole time for an offer from the next try of its mail on, for the first 24 tries.
+func (m *model) keepOffer(mail *modelEffect) {
+	h := m.holds[mail.offer]
+	b, x := m.findEntry(mail.offer)
+	switch {
+	case mail.reason == holdfast.NotificationBallotOffer && x != nil && x.offeredOn != nil:
+		h = m.holds[x.id.BallotOffer(x.offeredOn.id)]
+	case mail.reason != holdfast.NotificationOffered:
+		return
+	}
+	if h == nil || h.state != holdfast.HoldHeld || mail.tries > 24 {
+		return
+	}
+	e := h.event
+	usualMs := cmp.Or(e.spec.WaitlistOfferMs, eventspec.WaitlistOfferMsDefault)
+	if b != nil {
+		usualMs = e.spec.Phases[e.spec.PhaseOfBallot(&b.key)].Ballot.PayWithin()
+	}
+	mailMs := m.wallMs + m.clock.Until(mail.notBefore).Milliseconds()
+	h.deadline = max(h.deadline, mail.notBefore.Add(e.mailedOfferTime(mailMs, usualMs)))
+}
+
 // addOffer is addHold for a buyer who has not asked for the seats just now.
 func (m *model) addOffer(h *modelHold, deadline holdfast.Clock) {
 	m.addHold(h, deadline)

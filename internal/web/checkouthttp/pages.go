@@ -169,12 +169,15 @@ func (s *Service) checkoutForm(p *server.PageRequest) error {
 	if err == nil && action == "time" {
 		h, err = s.cfg.Shop.ExtendOpenHold(p, h)
 	}
+	if err == nil && action == "edit" {
+		h, err = s.reopen(p, h)
+	}
 	if err != nil {
 		p.Frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: server.ErrorText(p.Locale, err)}
 	}
 	// If the total may have changed or the hold cannot be paid, show the form again instead of starting the payment. Do
 	// so even if the buyer pressed Pay: without JavaScript, they have not seen the new total yet.
-	if action == "promo" || action == "prices" || action == "time" || changed || err != nil ||
+	if action != "" && action != "pay" || changed || err != nil ||
 		h.State != holdfast.HoldHeld && h.State != holdfast.HoldPaying {
 		return s.writeCheckout(p, v, h)
 	}
@@ -196,6 +199,19 @@ func (s *Service) checkoutForm(p *server.PageRequest) error {
 	default:
 		return p.Redirect("/checkout")
 	}
+}
+
+// reopen cancels the payment that has begun, because its buyer's details are fixed. The next one takes new ones.
+func (s *Service) reopen(p *server.PageRequest, h holdfast.Hold) (holdfast.Hold, error) {
+	ref := client.HoldRef{Event: p.Event.Ref, Buyer: h.Buyer, Hold: h.ID}
+	if _, err := s.cfg.Checkout.Client.CancelPayment(p.Context(), ref); err != nil {
+		return h, err
+	}
+	reopened, err := s.cfg.Checkout.HoldOfBuyer(p.Context(), ref.Event, ref.Buyer, ref.Hold)
+	if err != nil {
+		return h, err
+	}
+	return reopened, nil
 }
 
 // shownInForm returns the seats and the total that the checkout form has shown, or nil for what it does not say.

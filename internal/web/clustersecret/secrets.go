@@ -67,7 +67,7 @@ type Purpose string
 // These strings are inputs to the key derivation. Changing one would invalidate existing links, cookies, tokens or
 // tickets.
 const (
-	ForAccounts    Purpose = "account"     // derives a signed-in visitor's queue key from their account
+	ForAccounts    Purpose = "account"     // derives the ids of signed-in visitors, on a frontend without master keys
 	ForQueueTokens Purpose = "poll"        // MACs of queue tokens
 	forCookies     Purpose = "cookie"      // MACs of cookies
 	ForChallenges  Purpose = "work"        // MACs of proof-of-work challenges
@@ -90,7 +90,7 @@ func (s *Secrets) Keys(p Purpose, event holdfast.EventID) mac.Keys {
 }
 
 // OldestKey returns the key derived from the oldest secret, which stays the same when a newer secret is added. It is
-// for values that must never change, such as ticket codes and a signed-in visitor's id in the queue.
+// for values that must never change, such as ticket codes.
 func (s *Secrets) OldestKey(p Purpose, event holdfast.EventID) []byte {
 	_, keys := s.derivedKeys(keyID{p, event})
 	return keys.newestFirst[len(keys.newestFirst)-1]

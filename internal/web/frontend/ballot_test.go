@@ -20,10 +20,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/httpcache"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/internal/web/seatwish"
@@ -671,4 +673,15 @@ func (s *brokenStream) RecvMsg(m any) error {
 	}
 	s.hasAnswered = true
 	return s.ClientStream.RecvMsg(m)
+}
+
+// The frontends' secret was stolen, and is replaced. The master keys stay.
+func TestAnEntrantIsTheSamePersonAfterTheSecretIsReplaced(t *testing.T) {
+	s := newBallotShop(t, nil, pairSpec("final"))
+	s.put(s.visitor("ann@example.org"), twoTickets, "").want(200)
+	after := s.another(func(c *Config) { c.Secret = clustersecret.New(secretfile.Secret{0xEE}) })
+	after.put(after.visitor("ann@example.org"), twoTickets, "").want(200)
+	if entries := s.g.ballot().Entries; entries != 1 {
+		t.Errorf("Ann has %d entries", entries)
+	}
 }

@@ -190,3 +190,14 @@ func TestACheckoutOverTheAPIBeginsOnlyForTheExpectedTotal(t *testing.T) {
 	total := b.checkout(s, h, annsDetails).Quote.Total.AmountMinor
 	b.api(s, "POST", path, map[string]any{"mail": "ann@example.org", "name": "Ann", "total_minor": total}).want(http.StatusOK)
 }
+
+func TestSoldOutKindsStayInTheListAndLeadToTheWaitlist(t *testing.T) {
+	g := newTestCluster(t, festivalSpec())
+	s := g.serve()
+	first := newBrowser(t)
+	first.checkout(s, first.hold(s, wishFor(seatwish.Kind{Section: saturdays, Count: 3})), annsDetails)
+	s = g.serve() // it reads the event as it is now
+	b := newBrowser(t)
+	b.get(s, "/e/dunes/seats").wantText(`id="tickets-0">Sold out`, `href="/e/dunes/waitlist?count=1&amp;section=0"`)
+	b.get(s, "/e/dunes/waitlist?count=1&section=0").wantText(`<option value="0" selected>Pass`)
+}

@@ -304,7 +304,7 @@ func (o *wantedOrder) books() books {
 	open := o.sum("valid")
 	creditTax := o.taxInPart(open.total-o.remaining, open.total, open.tax)
 	has := books{open.fee + o.kept - o.onTop(o.keptTax), open.tax - creditTax + o.keptTax, o.remaining + o.kept}
-	has.fees = min(has.fees, has.revenue-o.onTop(has.tax)) // a credit above the prices takes from the fees
+	has.fees = min(has.fees, o.sum("").fee, has.revenue-o.onTop(has.tax)) // no more than was charged, or is left
 	return has
 }
 

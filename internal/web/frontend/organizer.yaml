@@ -3279,7 +3279,7 @@ components:
     Scan:
       properties:
         id: {type: string}
-        verdict: {type: string, description: 'verdict is welcome, goodbye, already_in, not_in, unknown, wrong_event, event_over, voucher, not_voucher, passed_on, replaced, refunded, on_resale, unpaid, disputed, cancelled, wrong_day, wrong_door, unknown_door or invalid.'}
+        verdict: {type: string, description: 'verdict is welcome, goodbye, already_in, not_in, unknown, wrong_event, event_over, voucher, not_voucher, passed_on, replaced, refunded, on_resale, unpaid, disputed, cancelled, wrong_day, wrong_door, unknown_door, moved or invalid.'}
         passes: {type: boolean, description: the guest may go through the door}
         message: {type: string, description: the verdict in a few words of English}
         ticket: {type: string}

@@ -397,3 +397,17 @@ func TestOnlyThePaymentPageKeepsItsPopUps(t *testing.T) {
 		}
 	}
 }
+
+// After a declined card, a buyer may want to pay with another one and get no invoice for the company.
+func TestDetailsCanBeChangedAfterAPaymentHasBegun(t *testing.T) {
+	s, _ := newPaidShop(t, pricedSpec())
+	b := newBrowser(t)
+	path := "/e/" + pricedSpec().Name + "/checkout"
+	h := b.hold(s, bestSeats(1))
+	b.checkout(s, h, annsDetails)
+	b.get(s, path).wantText("Change my details")
+	b.form(s, path, path, url.Values{"action": {"edit"}, "name": {"Ann"}}).want(200).wantText("Contact details", `value="Ann"`)
+	if again := b.checkout(s, h, annsDetails); again.Attempt != 2 {
+		t.Errorf("the new details begin the attempt %d", again.Attempt)
+	}
+}

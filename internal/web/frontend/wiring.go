@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
@@ -116,17 +117,22 @@ func (s *Server) buildShared() {
 		CallsMax:  limits.callsMax(),
 		Log:       cfg.Logger,
 	})
+	accountKey := func() []byte { return cfg.Secret.OldestKey(clustersecret.ForAccounts, 0) }
+	if cfg.Persons != nil {
+		accountKey = cfg.Persons.AccountKey
+	}
 	s.signIn = signin.New(s.ctx, signin.Config{
-		Secret:    cfg.Secret,
-		Mailer:    s.mailer,
-		OIDC:      cfg.OIDC,
-		Shops:     cfg.Shops,
-		PublicURL: cfg.PublicURL,
-		Origins:   cfg.Origins,
-		ReturnTo:  cfg.ReturnTo,
-		CallsMax:  limits.callsMax(),
-		Log:       cfg.Logger,
-		Now:       cfg.Now,
+		AccountKey: accountKey,
+		Secret:     cfg.Secret,
+		Mailer:     s.mailer,
+		OIDC:       cfg.OIDC,
+		Shops:      cfg.Shops,
+		PublicURL:  cfg.PublicURL,
+		Origins:    cfg.Origins,
+		ReturnTo:   cfg.ReturnTo,
+		CallsMax:   limits.callsMax(),
+		Log:        cfg.Logger,
+		Now:        cfg.Now,
 	})
 	s.codes = codecheck.New(cfg.Client, s.signIn, limits.Frontends)
 }

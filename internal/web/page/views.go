@@ -310,6 +310,7 @@ type TicketKind struct {
 	Field    string // the name of its field in the form
 	Count    int    // how many the buyer has chosen
 	Max      int    // how many they can choose; 0 if it is sold out
+	Over     bool   // its days have ended, so waiting for it is useless
 }
 
 // CheckoutState is the progress of a checkout.

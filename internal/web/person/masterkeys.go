@@ -28,6 +28,7 @@ type derivedKeys struct {
 	from       *secretfile.Set
 	keys       []masterKey
 	contactKey []byte // key for hashing mail addresses into ContactIDs; derived from the oldest secret
+	accountKey []byte // see Vault.AccountKey; derived from the oldest secret
 }
 
 type masterKey struct {
@@ -66,10 +67,11 @@ func (m *MasterKeys) current() *derivedKeys {
 	return d
 }
 
-// derive computes the keys from the secrets. Do not change its three "holdfast ... v1" labels: personal data would
+// derive computes the keys from the secrets. Do not change its "holdfast ... v1" labels: personal data would
 // become unreadable, and orders could not be found by email address.
 func derive(set *secretfile.Set) *derivedKeys {
 	d := &derivedKeys{from: set, contactKey: deriveKey(set.Secrets[0], "holdfast contact v1")}
+	d.accountKey = deriveKey(set.Secrets[0], "holdfast account v1")
 	for _, secret := range set.Secrets {
 		sum := sha256.Sum256(append([]byte("holdfast master key id v1"), secret[:]...))
 		aead, err := newGCM(deriveKey(secret, "holdfast person wrap v1"))

@@ -276,6 +276,10 @@ func (v *Vault) MailHash(organization, mail string) (contact holdfast.MailHash) 
 	return contact
 }
 
+// AccountKey returns the key from which the ids of signed-in visitors are derived. Like MailHash it depends only on the first
+// master key, so a person stays the same when the frontends' secret is replaced.
+func (v *Vault) AccountKey() []byte { return v.masterKeys.current().accountKey }
+
 // associatedData returns the AEAD data that binds a ciphertext to its event, hold and salt. Do not change the purpose
 // strings that callers pass: all personal data would become unreadable.
 func associatedData(purpose string, k *holdfast.PersonKey) []byte {

@@ -194,7 +194,8 @@ func Sections(p *server.PageRequest) []page.Section {
 	sortNumbered(sections)
 	return slices.DeleteFunc(sections, func(s page.Section) bool {
 		// Hide the sections that only sell add-ons, such as parking, and those whose seats were all removed.
-		return spec.IsExtra(s.Index) || TotalSeats(p.View.Event.Sections[s.Index]) == 0
+		hasFullDay := len(spec.Days) > 0 && s.General && !spec.IsSectionRemoved(s.Index) // then its counts lack the free places
+		return spec.IsExtra(s.Index) || TotalSeats(p.View.Event.Sections[s.Index]) == 0 && !hasFullDay
 	})
 }
 

@@ -28,6 +28,7 @@ func ticketKinds(p *server.PageRequest, v *page.SeatsView, held holdfast.Hold) (
 			kind.Category = v.Tiers[at]
 		}
 		kind.Days = eventinfo.Days(spec, spec.Tiers[section.Tier].DaysOf(len(spec.Days)))
+		kind.Over = spec.EndedTiers(p.Now().UnixMilli()).Has(section.Tier)
 		kind.Max = min(v.PerHold, kind.Count+section.Free)
 		if v.AcceptsCode { // a code can open places that are not on public sale
 			kind.Max = v.PerHold

@@ -18,6 +18,8 @@ import (
 type Config struct {
 	Secret *clustersecret.Secrets
 	Mailer *mailer.Mailer
+	// AccountKey returns the key from which the ids of signed-in visitors are derived. It must never change.
+	AccountKey func() []byte
 
 	OIDC      *OIDCConfig
 	Shops     []ShopConfig

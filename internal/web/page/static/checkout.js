@@ -60,6 +60,7 @@ async function start() {
   }
   for (const name of ['mail', 'name', 'promo']) f[name].readOnly = true;
   for (const field of $$('[name^="answers."], [name^="billing."]')) field.inert = true;
+  $('#edit-details').hidden = false;
   // A payment has its own time limit.
   if (!r.body.order) document.dispatchEvent(new CustomEvent('holdfast:hold', { detail: { id: data.hold, remaining_ms: r.body.remaining_ms } }));
   return started = r.body;
@@ -95,7 +96,7 @@ async function awaitResult(everyMs = 1500) {
 }
 
 form?.addEventListener('submit', async e => {
-  if (['promo', 'prices', 'time'].includes(e.submitter?.value)) return;
+  if (['promo', 'prices', 'time', 'edit'].includes(e.submitter?.value)) return;
   e.preventDefault();
   if (data.provider === 'stripe' && !stripe) return cannotLoad();
   $$('input', form).forEach(input => input.removeAttribute('aria-invalid'));
