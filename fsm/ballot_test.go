@@ -497,3 +497,21 @@ func TestAnOfferLastsUntilItsMailHasLeft(t *testing.T) {
 	s.wait(32_000 + payWithinMs/2)
 	equal(t, "the entry after the time to pay", s.entryStates(1), "missed")
 }
+
+// The hall has 10 passes and 10 tickets for its only day, which has 6 places.
+func withOneFullDay(spec *eventspec.Spec) {
+	spec.Details.Starts = eventspec.LocalTime{UnixMs: 400_000_000}
+	spec.Details.Ends = eventspec.LocalTime{UnixMs: 410_000_000}
+	spec.Days = []eventspec.Day{{Name: "Friday", Starts: spec.Details.Starts, Ends: spec.Details.Ends, Capacity: 6}}
+	spec.Tiers = []eventspec.Tier{{Name: "pass"}, {Name: "day", Days: 1, PriceMinor: 3000}}
+	spec.Sections = []eventspec.Section{{Name: "pass", Tier: eventspec.TierOf(0), Capacity: 10},
+		{Name: "day", Tier: eventspec.TierOf(1), Capacity: 10}}
+	spec.Allocations = nil
+}
+
+func TestDemandHasOnlyThePlacesOfTheDays(t *testing.T) {
+	demand := newBallotShard(t, withOneFullDay).ballotDemand()
+	equal(t, "the date", demand.Dates[0].Free, 6)
+	equal(t, "the passes", demand.Sections[0].Free, 6)
+	equal(t, "the higher price", demand.Prices[1].Free, 6)
+}

@@ -283,6 +283,18 @@ func (t *demandTally) addSeats(b *ballot, dates []*event) {
 				row.Free++
 			}
 		}
+		if limits := spec.DayLimits(); limits.Any() {
+			stock := make([]eventspec.TierStock, len(spec.Tiers))
+			for i := range stock {
+				stock[i] = eventspec.TierStock{Free: byTier[i], Taken: int(taken[i])}
+			}
+			var blocked int
+			byTier, blocked = limits.Available(stock)
+			row.Free -= blocked
+			for i := range bySection {
+				bySection[i] = min(bySection[i], byTier[sectionTiers[i]])
+			}
+		}
 		t.dateRows[date.id] = len(t.Dates)
 		t.Dates = append(t.Dates, row)
 		priceOf := func(tier holdfast.TierIndex) int64 {

@@ -118,7 +118,7 @@ func (m *Machine) bookDispute(payment uint32, at int, old disputeRecord) change 
 }
 
 // reverseChargeback records that the bank has returned the money of a lost dispute. The order gets its value back, and
-// the organizer what the bank had taken beyond that. The rest belongs to refunded tickets, and is owed to the buyer.
+// the organizer the kept fees and what the bank had taken beyond those. The rest belongs to refunded tickets, and is owed to the buyer.
 func (m *Machine) reverseChargeback(payment uint32, lost disputeRecord) {
 	p := m.editPayment(payment)
 	p.ChargedBack -= lost.AmountMinor
@@ -129,6 +129,10 @@ func (m *Machine) reverseChargeback(payment uint32, lost disputeRecord) {
 		restored := min(lost.ValueMinor, before.lines.Total()-before.remaining)
 		after.remaining += restored
 		rest -= restored
+		fees := m.state.keptAndChargedBack(m.state.orders.At(p.Order))
+		fees = fees.part(min(rest, fees.minor()), &after.quote)
+		after.kept = after.kept.plus(fees)
+		rest -= fees.minor()
 		m.setValue(p.Order, &after)
 		m.book(p.Order, m.state.newEntry(holdfast.LedgerChargebackReversed, lost.AmountMinor, &before, &after))
 	}
@@ -138,6 +142,16 @@ func (m *Machine) reverseChargeback(payment uint32, lost disputeRecord) {
 	if rest > loss {
 		m.setPaymentState(payment, holdfast.PaymentCaptured) // it may be PaymentReturned
 	}
+}
+
+// keptAndChargedBack returns the kept fees that chargebacks have taken from an order, and not yet given back.
+func (s *state) keptAndChargedBack(o *orderRecord) (fees taxedSums) {
+	for _, entry := range s.entriesOf(new(s.detailsOf(o))) {
+		if entry.Kind == holdfast.LedgerChargeback || entry.Kind == holdfast.LedgerChargebackReversed {
+			fees = fees.minus(entry.Kept)
+		}
+	}
+	return fees
 }
 
 // announceDispute records a change of a payment's dispute for its order, and for the orders on other dates that it has

@@ -49,7 +49,7 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 		if e.units.State(unit) == holdfast.Sold {
 			soldTiers[e.units.Tier(unit)] = true
 			soldTypes[e.units.PriceType(unit)] = true
-			if at, _ := layout.SeatLocation(unit); accessAt(old, at) != accessAt(next, at) {
+			if at, _ := layout.SeatLocation(unit); old.AccessAt(at) != next.AccessAt(at) {
 				otherAccess++
 			}
 		}
@@ -113,18 +113,6 @@ const zoneShiftMsMax = 26 * 3_600_000
 func timeChanges(was, now eventspec.LocalTime) bool {
 	shift := max(was.UnixMs-now.UnixMs, now.UnixMs-was.UnixMs)
 	return was.IsSet() && shift != 0 && (was.Local == "" || was.Local != now.Local || shift > zoneShiftMsMax)
-}
-
-func accessAt(spec *eventspec.Spec, at eventspec.SeatLocation) eventspec.SeatAccess {
-	if section := &spec.Sections[at.Section]; !section.General() {
-		for _, run := range section.Rows[at.Row].Runs {
-			if at.Seat < uint32(run.Seats) {
-				return run.Access
-			}
-			at.Seat -= uint32(run.Seats)
-		}
-	}
-	return eventspec.OrdinarySeat
 }
 
 func findQuestion(questions []eventspec.Question, name string) *eventspec.Question {

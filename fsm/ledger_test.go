@@ -595,3 +595,25 @@ func (seen seenOrders) neverChanges(s *shard) {
 		seen[o.ID] = o
 	}
 }
+
+func TestALateWinGivesKeptFeesBackToTheOrganizer(t *testing.T) {
+	s := newTaxedSale(t)
+	order := s.paidOrder("pi", 0, 10)
+	s.mustRefund(3600, ofSeats(order, 10))
+	s.must(holdfast.OK, &command.AckEffect{Effect: s.m.Effects(1, 1)[0].ID, Result: holdfast.EffectDone, Amount: eur(3600)})
+	before := s.orderOf(order).Ledger
+	s.must(holdfast.OK, &command.Dispute{Payment: "pi", State: holdfast.DisputeLost, Amount: eur(9000)})
+	equal(t, "kept after the loss", s.orderOf(order).Ledger.RetainedFees, 0)
+	s.must(holdfast.OK, &command.Dispute{Payment: "pi", State: holdfast.DisputeWon, Amount: eur(9000)})
+	equal(t, "the books after the win", s.orderOf(order).Ledger, before)
+}
+
+func TestGoodwillOnAnOpenInvoiceIsMailed(t *testing.T) {
+	s := newTaxedSale(t)
+	hold := s.hold(1, 0).Hold
+	s.must(holdfast.OK, &command.PutPerson{Hold: hold, Ciphertext: []byte("ann")})
+	s.must(holdfast.OK, &command.Sell{Hold: hold, SaleKind: holdfast.SoldByInvoice, Amount: eur(7800),
+		MailHash: holdfast.MailHash{1}})
+	s.must(holdfast.OK, &command.Refund{Order: hold.Order(), Reason: holdfast.RefundBuyer, NoTickets: true, Amount: eur(1000)})
+	equal(t, "mails", len(s.mailsFor(holdfast.NotificationRefunded)), 1)
+}

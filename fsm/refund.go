@@ -234,10 +234,11 @@ func (m *Machine) applyRefund(plan *refundPlan, manual bool) {
 	}
 }
 
-// notifyOfRefundWithoutMoney tells buyer and organizer of refunded tickets for which the provider sends no money, such
-// as free or invoiced ones. Other refunds are notified when their money has gone back.
+// notifyOfRefundWithoutMoney tells buyer and organizer of a refund for which the provider sends no money, as for free
+// tickets or an open invoice. Other refunds are notified when their money has gone back.
 func (m *Machine) notifyOfRefundWithoutMoney(plan *refundPlan) {
-	if plan.entry.Kind != 0 && plan.tickets != 0 && (plan.owed == 0 || m.state.orders.At(plan.order).Payment == 0) {
+	movesNoMoney := plan.owed == 0 || m.state.orders.At(plan.order).Payment == 0
+	if plan.entry.Kind != 0 && movesNoMoney {
 		m.record(plan.order, changeRefundUnneeded.of(plan.tickets, 0))
 	}
 }

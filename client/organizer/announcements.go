@@ -24,7 +24,7 @@ var (
 
 // Announcement is what buyers would get after a change of their event, or from a mail to its holders.
 type Announcement struct {
-	Change string `json:"change"` // one sentence of English, with all times
+	Change string `json:"change"` // in English, with all times
 	Orders int64  `json:"orders"` // those that have tickets
 	// For a change: the orders with an address; friends who hold tickets get a mail too. For a mail to the holders: the
 	// people who get it.

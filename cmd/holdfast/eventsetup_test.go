@@ -361,7 +361,7 @@ func TestApplyDoesNotChangeTheDateBehindTheBuyers(t *testing.T) {
 
 	s.must("order", "invoice", "gala", field(t, s.must("hold", "create", "gala", "--best", "1", "-o", "json"), "hold"))
 	later := dated("starts: 2030-04-02 20:00\n")
-	s.applies(later, exitConflict, "event postpone")
+	s.applies(later, exitConflict, "postpone the event")
 	s.must("event", "postpone", "gala", "--starts", "2030-04-02 20:00", "--yes")
 	s.applies(later, exitOK, "")
 }

@@ -62,6 +62,25 @@ func (l *Layout) SeatName(seat holdfast.SeatIndex) (SeatName, bool) {
 	return SeatName{section.Name, row.Label, row.SeatLabel(location.Seat)}, true
 }
 
+// IsWheelchairSpace reports whether a seat is a space for a wheelchair.
+func (l *Layout) IsWheelchairSpace(seat holdfast.SeatIndex) bool {
+	at, ok := l.SeatLocation(seat)
+	return ok && l.spec.AccessAt(at) == WheelchairSpace
+}
+
+// AccessAt returns the kind of the seat at a location, which must exist.
+func (s *Spec) AccessAt(at SeatLocation) SeatAccess {
+	if section := &s.Sections[at.Section]; !section.General() {
+		for _, run := range section.Rows[at.Row].Runs {
+			if at.Seat < uint32(run.Seats) {
+				return run.Access
+			}
+			at.Seat -= uint32(run.Seats)
+		}
+	}
+	return OrdinarySeat
+}
+
 // Label returns the name of a seat as one text, like "Lower 101, row C, seat 12", or "Floor" for general admission.
 func (l *Layout) Label(seat holdfast.SeatIndex) string {
 	name, ok := l.SeatName(seat)

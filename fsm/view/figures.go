@@ -311,10 +311,9 @@ func RevenueEntries(o *holdfast.Order) []holdfast.LedgerEntry {
 		if entries == nil {
 			entries = slices.Clone(o.Entries)
 		}
-		entries[i].Parts = slices.Clone(entry.Parts)
-		last := &entries[i].Parts[len(entry.Parts)-1] // parts without a ticket come last
-		last.Amounts.DiscountMinor += shift
-		last.Amounts.FeesMinor -= shift
+		correction := holdfast.LedgerPart{Kind: holdfast.PartCredit, TaxBps: entry.Parts[len(entry.Parts)-1].TaxBps,
+			Amounts: holdfast.Amounts{DiscountMinor: shift, FeesMinor: -shift}}
+		entries[i].Parts = append(slices.Clone(entry.Parts), correction)
 		moved += shift
 	}
 	if entries == nil {

@@ -298,6 +298,7 @@ backup stay erased.`,
 			}
 			a.Progress("%s has the cluster as it was at %s; later changes are lost",
 				cfg.Dir, m.Until.UTC().Format(time.RFC3339))
+			a.Progress("tell the organizers: they must repeat later cancellations, postponements and other changes")
 			a.Progress(`start the node with it; nothing is sold until you run "holdfast payments resume"`)
 			return a.Print(backupsOutput{[]backup.Manifest{m}})
 		},

@@ -24,9 +24,11 @@ func (v *messageView) addRefund(data *messageData) {
 		add(tr.Text("We have refunded {amount}. It can take a few days until your bank shows the refund.",
 			"amount", tr.Money(amount)))
 	}
-	if kept := keptByLatestRefund(data.Entries); kept > 0 && len(data.about) > 0 {
-		add(tr.Text("{amount} of what you paid is not refunded. That can be fees, or what a returned seat has sold for less.",
-			"amount", tr.Money(holdfast.Money{AmountMinor: kept, Currency: data.Total.Currency})))
+	if latestRefundKeptMoney(data.Entries) && len(data.about) > 0 {
+		add(tr.Text("A part of what you paid is not refunded: fees, or what a returned seat has sold for less."))
+	}
+	if data.InvoiceOpen {
+		add(tr.Text("Your invoice is reduced. Please pay only its new total."))
 	}
 	if data.WasNeverPaid() {
 		add(tr.Text("Your invoice is cancelled. You owe nothing."))
@@ -79,18 +81,14 @@ func refundedFor(entries []holdfast.LedgerEntry, ticket holdfast.TicketNumber) i
 	return 0
 }
 
-// keptByLatestRefund returns what the organizer has kept of the tickets of an order's latest refund, in minor units.
-func keptByLatestRefund(entries []holdfast.LedgerEntry) (minor int64) {
+// latestRefundKeptMoney reports whether the organizer has kept a part of the tickets of an order's latest refund.
+func latestRefundKeptMoney(entries []holdfast.LedgerEntry) bool {
 	for _, entry := range slices.Backward(entries) {
-		if entry.Kind != holdfast.LedgerRefund {
-			continue
+		if entry.Kind == holdfast.LedgerRefund {
+			return slices.ContainsFunc(entry.Parts, func(part holdfast.LedgerPart) bool {
+				return part.Kind == holdfast.PartKeptFees && part.Amounts.Total() > 0
+			})
 		}
-		for _, part := range entry.Parts {
-			if part.Kind == holdfast.PartKeptFees {
-				minor += part.Amounts.Total()
-			}
-		}
-		break
 	}
-	return minor
+	return false
 }

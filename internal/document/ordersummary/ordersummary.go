@@ -35,6 +35,7 @@ type Summary struct {
 	TicketVersion  uint16 // incremented each time the tickets are reissued
 	State          holdfast.OrderState
 	Disputed       bool
+	InvoiceOpen    bool
 	PaidExternally bool               // paid outside the payment provider, for example by invoice
 	PaidBy         *holdfast.DateMove // set if the tickets came from another date: see holdfast.Order
 	SoldAt         time.Time
@@ -224,6 +225,7 @@ func New(o holdfast.Order, spec eventspec.Spec, layout *eventspec.Layout) Summar
 		Transfers:     o.Transfers,
 		ReturnUntil:   o.ReturnUntil,
 		PaidBy:        o.PaidBy,
+		InvoiceOpen:   o.InvoiceOpen,
 		Bill:          NewBill(&spec, layout, o.Tickets, o.OrderFee, o.Amount),
 		Order:         o.ID,
 		TicketVersion: o.TicketVersion,

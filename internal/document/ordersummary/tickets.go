@@ -14,11 +14,12 @@ import (
 // Ticket is a ticket with the names that people know it by.
 type Ticket struct {
 	holdfast.Ticket
-	Name      string // see TicketName
-	Label     string // such as "Stalls, row C, seat 12", with the price type in parentheses if the event has any
-	PriceType string // empty for an extra, and if the event has no price types
-	SeatName  eventspec.SeatName
-	location  eventspec.SeatLocation
+	Name              string // see TicketName
+	Label             string // such as "Stalls, row C, seat 12", with the price type in parentheses if the event has any
+	PriceType         string // empty for an extra, and if the event has no price types
+	SeatName          eventspec.SeatName
+	IsWheelchairSpace bool
+	location          eventspec.SeatLocation
 }
 
 // NewTicket names a ticket of the order with the given code.
@@ -29,7 +30,8 @@ func NewTicket(layout *eventspec.Layout, code holdfast.OrderCode, t holdfast.Tic
 	}
 	out.SeatName, _ = layout.SeatName(t.Seat)
 	out.location, _ = layout.SeatLocation(t.Seat)
-	out.Label = layout.Label(t.Seat) + out.suffix()
+	out.IsWheelchairSpace = layout.IsWheelchairSpace(t.Seat)
+	out.Label = layout.Label(t.Seat) + out.suffix(locale.English)
 	return out
 }
 
@@ -71,14 +73,17 @@ func (t Ticket) LabelIn(l *locale.Locale) string {
 		return t.Label
 	}
 	return l.Text("{section}, row {row}, seat {seat}", "section", t.SeatName.Section, "row", t.SeatName.Row,
-		"seat", t.SeatName.Number) + t.suffix()
+		"seat", t.SeatName.Number) + t.suffix(l)
 }
 
-func (t Ticket) suffix() string {
-	if t.PriceType == "" {
-		return ""
+func (t Ticket) suffix(l *locale.Locale) (text string) {
+	if t.IsWheelchairSpace {
+		text = " (" + l.Text("wheelchair space") + ")"
 	}
-	return " (" + t.PriceType + ")"
+	if t.PriceType != "" {
+		text += " (" + t.PriceType + ")"
+	}
+	return text
 }
 
 // AcceptUntil returns when an offer of a ticket expires, or the event's deadline for transfers if that comes first.

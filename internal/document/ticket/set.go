@@ -167,16 +167,21 @@ func (t Printable) SeatFields(l *locale.Locale) []Field {
 	})
 }
 
-// HolderFields returns the holder's name, the price and the price type, as far as the ticket has them.
+// HolderFields returns the holder's name, the price, the price type and the kind of place, as far as the ticket has them.
 func (t Printable) HolderFields(l *locale.Locale) []Field {
 	price := ""
 	if t.Price != (holdfast.Money{}) {
 		price = l.Money(t.Price)
 	}
+	place := ""
+	if t.IsWheelchairSpace {
+		place = l.Text("Wheelchair space")
+	}
 	return withValues([]Field{
 		{"holder", l.Text("Name"), t.Holder},
 		{"price", l.Text("Price"), price},
 		{"type", l.Text("Ticket type"), t.PriceType},
+		{"place", l.Text("Kind of seat"), place},
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
@@ -214,4 +215,47 @@ func TestAMovedTicketIsCalledSoAtItsOldDoorAndIsNotPromisedAReturn(t *testing.T)
 	if !ordersummary.New(o, date.Spec, date.Layout).PaidExternally {
 		t.Error("pages and mails take the order for one that the provider can refund")
 	}
+}
+
+func TestACorrectedAddressReachesTheOrdersOfAMove(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	owner := s.as(holdfast.RoleOwner)
+	addDates(owner)
+	payer, moved := s.moveSecondTicket(owner)
+	for _, order := range []string{payer, moved} {
+		owner.post(order+"/buyer", "name", "Ann", "mail", "typo@example.org").want(200)
+	}
+	owner.post(moved+"/buyer", "mail", "ann@example.org").want(200, "ann@example.org")
+	owner.get(payer).want(200, `value="ann@example.org"`)
+	owner.post(payer+"/buyer", "mail", "ann@example.com").want(200, "ann@example.com")
+	owner.get(moved).want(200, `value="ann@example.com"`)
+}
+
+func TestAFailedRefundShowsOnTheMovedOrder(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	owner := s.as(holdfast.RoleOwner)
+	addDates(owner)
+	payer, answer := s.sellByCard()
+	owner.post(payer+"/change-date", "date", secondDate, "ticket", "1", "seat", "4").want(200, "This is their new order")
+	moved := owner.get(payer).want(200).find(`href="(/dashboard/events/` + secondDate + `/orders/ord_\w+)"`)
+	owner.post(moved+"/refund", "ticket", "1").want(200)
+	answer(holdfast.EffectFailed)
+	owner.get(moved).want(200, "A refund of that order has failed")
+	s.as(holdfast.RoleBoxOffice).get(payer).want(200, "The refund of €25.00 failed", "Ask an owner")
+	owner.post(payer+"/refund", "owed", "1", "reference", "till 1").want(200, "nothing was recorded")
+}
+
+func TestDatesBeyondTheQuotaAreNotAddedInPart(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, startsAt("2041-03-22 19:30"))
+	s.must(admin.Of(s.client).PutOrganization(t.Context(),
+		holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_test"}, Quotas: holdfast.Quotas{Events: 3}}))
+	owner := s.as(holdfast.RoleOwner)
+	owner.post(gala+"/edit/copy", "weeks", "4").lacks("only a part")
+	if dates := s.current().Dates; len(dates) > 1 {
+		t.Errorf("the show has the dates %v", dates)
+	}
+	owner.post(gala+"/edit/copy", "weeks", "2").want(200, "Dates added: 2")
 }

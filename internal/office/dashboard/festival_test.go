@@ -96,3 +96,16 @@ func TestARenamedEntranceAdmitsNobodyByItsOldName(t *testing.T) {
 		b.read(b.http.Post(b.url+"/dashboard/api/events/dunes/scans", "application/json", scan)).want(200, `"`+c[1]+`"`)
 	}
 }
+
+func TestAPostponedFestivalCanBeCopied(t *testing.T) {
+	b := newFestival(t)
+	b.sellAtFestival("Saturday ticket")
+	key := b.post(dunes+"/date/postpone", "starts", "2041-07-12T14:00").
+		want(200, "13 July 2041").find(`name="key" value="([^"]+)"`)
+	b.post(dunes+"/date/postpone", "starts", "2041-07-12T14:00", "key", key).want(200, "its new date")
+	b.wantFestivalTimes("2041-07-12 14:00", "2041-07-15 04:00")
+	b.post(dunes+"/edit/copy", "title", "Dunes", "name", "next", "starts", "2042-07-04T14:00").want(200, "This is the copy")
+	if got := b.named("next").Spec.Days[2]; got.Ends.Local != "2042-07-07 04:00" {
+		t.Errorf("the last day of the copy: %+v", got)
+	}
+}

@@ -73,6 +73,7 @@ func (d *Dashboard) orderPage(req *request) error {
 		Changes                   []ordersummary.Change
 		NewTotal                  holdfast.Money
 		History                   []organizer.HistoryEntry
+		PayersRefundFailed        bool
 	}{orderView: req.orderView(o), Action: req.Base() + "/orders/" + o.ID.String(), CanEdit: req.hasRole(orderEditors),
 		CanResolveRefund: req.hasRole(refundManagers)}
 	page.Changes, page.NewTotal = page.Summary.Changes(locale.English)
@@ -81,9 +82,24 @@ func (d *Dashboard) orderPage(req *request) error {
 	if err != nil {
 		return err
 	}
+	if page.PayersRefundFailed, err = req.hasFailedRefund(o.PaidBy); err != nil {
+		return err
+	}
 	page.History = history.Items
 	slices.Reverse(page.History)
 	return req.render("order", page)
+}
+
+// hasFailedRefund reports whether a refund of the order that a move leads to has failed. move may be nil. It needs req.Dates.
+func (req *request) hasFailedRefund(move *holdfast.DateMove) (bool, error) {
+	for _, date := range req.Dates {
+		if move != nil && date.Event.ID == move.Event {
+			o, err := pagedata.Order.Call(req.Context(), req.caller(),
+				organizer.OrderRef{Event: date.Event.Name, Order: move.Order.String()})
+			return len(o.FailedRefunds) > 0, err
+		}
+	}
+	return false, nil
 }
 
 // orderForm returns the handler for a form on an order's page. The callback applies the form and returns the success

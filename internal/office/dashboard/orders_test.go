@@ -166,9 +166,10 @@ func TestInvoiceIsReturnedByHand(t *testing.T) {
 	b.get(gala+"/date").want(200, "Orders refunded<td>1", "Money refunded<td>€50.00").lacks("this money yourself")
 }
 
-func TestFailedRefundIsReturnedByHand(t *testing.T) {
-	s := newSite(t)
-	ctx := t.Context()
+// sellByCard sells a seat through the provider. It returns the order's page, and a function with which the provider answers
+// the order's first refund.
+func (s *site) sellByCard() (order string, answerRefund func(holdfast.EffectResult)) {
+	ctx := s.Context()
 	h, err := s.client.Hold(ctx, client.HoldRequest{Event: s.event, Buyer: holdfast.BuyerID{1},
 		Selections: []client.Selection{client.SeatIndexes{0}}})
 	s.must(err)
@@ -193,16 +194,22 @@ func TestFailedRefundIsReturnedByHand(t *testing.T) {
 		}))
 	}
 	answer(1, holdfast.EffectDone)
-	order := gala + "/orders/" + h.ID.Order().String()
+	return gala + "/orders/" + h.ID.Order().String(), func(result holdfast.EffectResult) { answer(2, result) }
+}
+
+func TestFailedRefundIsReturnedByHand(t *testing.T) {
+	s := newSite(t)
+	order, answer := s.sellByCard()
 	b := s.as(holdfast.RoleOwner)
 	b.post(gala+"/date/cancel", "confirm", "yes").want(200, "nothing was cancelled")
 	b.post(gala+"/date/cancel", "confirm", "gala").want(200, "In progress", "Refunds being sent<td>1")
-	answer(2, holdfast.EffectFailed)
+	b.get(b.get(order).find(`(/o/[^"]+)">Show the buyer`)).want(200, "We will refund €25.00").lacks("have refunded")
+	answer(holdfast.EffectFailed)
 	b.get(gala+"/date").want(200, "Needs your attention")
 	b.get(gala+"/orders?state=refund_failed").want(200, order)
 	b.get(gala+"/reports/orders.csv").want(200, ",refund_failed,0,")
 	b.post(order+"/failed-refund", "effect", "eff_2", "retry", "1").want(200, "Refund pending")
-	answer(2, holdfast.EffectFailed)
+	answer(holdfast.EffectFailed)
 	b.get(order).want(200, "The refund of €25.00 failed")
 	b.post(order+"/failed-refund", "effect", "eff_2", "reference", "transfer 7").want(200,
 		"€25.00 returned by hand: transfer 7")

@@ -1,11 +1,14 @@
 package operation
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -42,8 +45,14 @@ func init() {
 		if err != nil {
 			return organizer.Announcement{}, err
 		}
-		change := describeDate(to, c.Event.Spec.TimeZone.Name)
+		zone := c.Event.Spec.TimeZone.Name
+		change := describeDate(to, zone)
+		days := c.Event.Spec.DaysAfterPostponement(localTime(to.Starts, zone))
+		for _, day := range days {
+			change += fmt.Sprintf(" “%s” starts on %s.", day.Name, eventinfo.Date(day.Starts.UnixMs, &c.Event.Spec, locale.English))
+		}
 		return c.announcement(holdfast.NotificationPostponed, change, in.Text, func(s *eventspec.Spec, o *holdfast.Order) {
+			s.Days = days
 			d := &s.Details
 			if to.Starts.UnixMilli() != d.Starts.UnixMs {
 				s.Postponed.FromMs = d.Starts.UnixMs

@@ -2,10 +2,12 @@ package operation
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
@@ -25,6 +27,49 @@ func changeBuyer(c *Call, in *organizer.BuyerChange) error {
 	if c.Vault == nil {
 		return errNoVault
 	}
+	// The named order comes last, so that a retry still finds the old address in it.
+	if in.Mail != "" && o.Person.Mail != "" && in.Mail != o.Person.Mail {
+		if err := c.correctOtherDates(&o, in); err != nil {
+			return err
+		}
+	}
+	return c.correctBuyer(&o, in)
+}
+
+// correctOtherDates gives the new address to the orders that a move has linked to o, as far as they have its old one. The
+// mails about a refund come from the order that has paid.
+func (c *Call) correctOtherDates(o *report.Order, in *organizer.BuyerChange) error {
+	links := slices.Clone(o.MovedTo)
+	if o.PaidBy != nil {
+		links = []holdfast.DateMove{*o.PaidBy}
+	}
+	for i := 0; i < len(links); i++ {
+		if links[i].Order == o.ID {
+			continue
+		}
+		date, err := c.DataClient.Event(c, holdfast.EventRef{ID: links[i].Event})
+		if err != nil {
+			return err
+		}
+		there := *c
+		there.Event = &date
+		other, err := there.Order(links[i].Order.String())
+		if err != nil {
+			return err
+		}
+		if other.PaidBy == nil { // it has paid, and so lists all the others
+			links = append(links, other.MovedTo...)
+		}
+		if other.Person.Mail == o.Person.Mail {
+			if err := there.correctBuyer(&other, in); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (c *Call) correctBuyer(o *report.Order, in *organizer.BuyerChange) error {
 	name := strings.TrimSpace(in.Name)
 	buyer := o.Person
 	buyer.Name = cmp.Or(name, buyer.Name)

@@ -36,7 +36,7 @@ var VerdictTexts = map[holdfast.Verdict]VerdictText{
 	holdfast.ScanWelcome:     {"Welcome", ""},
 	holdfast.ScanGoodbye:     {"Goodbye", "The ticket can enter again."},
 	holdfast.ScanAlreadyIn:   {"Already in", ""},
-	holdfast.ScanNotIn:       {"Not inside", "This ticket has not entered."},
+	holdfast.ScanNotIn:       {"Not inside", "This ticket has not entered today, or has left already."},
 	holdfast.ScanUnknown:     {"Unknown ticket", "Send the guest to the box office."},
 	holdfast.ScanWrongEvent:  {"Wrong date or event", "Look at the date on the ticket."},
 	holdfast.ScanEventOver:   {"The event is over", "Check that this scanner is on today's event."},

@@ -139,6 +139,10 @@ func copyOf(original *eventspec.Spec, opening time.Time, in *organizer.ShowCopy,
 		s.Details.Doors = file.Dates[0].Doors
 		s.Details.Starts = file.Dates[0].Starts
 		s.Details.Ends = file.Dates[0].Ends
+		s.Days = original.DaysAfterPostponement(s.Details.Starts)
+		if endsWithItsLastDay(original) {
+			s.Details.Ends = s.Days[len(s.Days)-1].Ends
+		}
 		file.Dates = nil
 	}
 	file.SkipDefaults = []string{eventfile.DefaultFees} // the copy costs what the original did

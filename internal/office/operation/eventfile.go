@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
 	"slices"
@@ -138,18 +139,23 @@ func (c *Call) apply(p *filePlan, confirm bool) error {
 		return err
 	}
 	first := p.steps[0].Current.EventRef
+	var drafts []holdfast.EventRef // those that this call has created
 	for i, step := range p.steps {
 		isUpdated := together && !step.IsNew() && !step.Deletes() && step.File.Picture == nil
 		if step.Untouched() || isUpdated {
 			continue
 		}
 		applied, err := step.Apply(c, c.Client, append(confirmed(confirm), eventplan.IfVersion(step.Current.Version))...)
-		if err != nil && changed {
+		if err != nil && (changed || !c.takeBack(drafts, err)) {
 			return partly(err)
 		} else if err != nil {
 			return err
 		}
-		changed = changed || step.Changes()
+		if step.IsNew() {
+			drafts = append(drafts, applied.EventRef)
+		} else {
+			changed = changed || step.Changes()
+		}
 		if i == 0 {
 			first = applied.EventRef
 		}
@@ -161,6 +167,19 @@ func (c *Call) apply(p *filePlan, confirm bool) error {
 		c.Event = &view.Event{EventRef: first}
 	}
 	return nil
+}
+
+// takeBack deletes new drafts after the next step was refused, as at a quota, and reports whether none is left. After an
+// error that a retry may overcome, they stay for that retry.
+func (c *Call) takeBack(drafts []holdfast.EventRef, cause error) bool {
+	_, isRefusal := errors.AsType[*holdfast.Refusal](cause)
+	isFinal := isRefusal || errors.Is(cause, holdfast.Denied) || errors.Is(cause, holdfast.Invalid)
+	for _, draft := range drafts {
+		if !isFinal || eventplan.Delete(c, c.Client, draft) != nil {
+			return false
+		}
+	}
+	return true
 }
 
 // plan reads an event file, and asks the cluster what it would change. The file need not name the caller's organization.

@@ -57,8 +57,9 @@ func parseNewDate(n organizer.Postponement, spec *eventspec.Spec, now time.Time)
 	starts := timezone.In(to.Starts.UnixMilli(), zone)
 	to.Doors = shifted(old.Doors, old.Starts, starts, zone)
 	to.Ends = shifted(old.Ends, old.Starts, starts, zone)
-	if last := len(spec.Days) - 1; last >= 0 && spec.Days[last].Ends.UnixMs == old.Ends.UnixMs { // it ends with that day
-		to.Ends = timezone.In(spec.DaysAfterPostponement(localTime(to.Starts, zone))[last].Ends.UnixMs, zone)
+	if endsWithItsLastDay(spec) {
+		days := spec.DaysAfterPostponement(localTime(to.Starts, zone))
+		to.Ends = timezone.In(days[len(days)-1].Ends.UnixMs, zone)
 	}
 	if n.RefundUntil == organizer.NoReturns {
 		n.RefundUntil = ""
@@ -77,6 +78,10 @@ func parseNewDate(n organizer.Postponement, spec *eventspec.Spec, now time.Time)
 		}
 	}
 	return to, nil
+}
+
+func endsWithItsLastDay(s *eventspec.Spec) bool {
+	return len(s.Days) > 0 && s.Days[len(s.Days)-1].Ends.UnixMs == s.Details.Ends.UnixMs
 }
 
 // parseTime reads a time of the venue. If the text has an offset, the result is in no named zone, and so stays that

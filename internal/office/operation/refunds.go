@@ -21,8 +21,24 @@ func init() {
 		if err != nil {
 			return err
 		}
+		if err := c.checkOwed(in); err != nil {
+			return err
+		}
 		return explainUsed(c.send(refund))
 	}, showOrder)
+}
+
+// checkOwed refuses to record a payout for a refund that has failed at the provider. The shard would accept it and record
+// nothing, because it takes it for a repeat.
+func (c *Call) checkOwed(in *organizer.RefundRequest) error {
+	if !in.Owed {
+		return nil
+	}
+	o, err := c.Order(in.Order)
+	if err == nil && len(o.FailedRefunds) > 0 {
+		return apierror.Invalid("owed", "this order's refund has failed: record that one as returned by hand; nothing was recorded")
+	}
+	return err
 }
 
 // explainUsed tells staff how to decide about tickets that have entered.

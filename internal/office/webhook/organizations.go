@@ -6,9 +6,11 @@ import (
 	"crypto/rand"
 	"encoding/base64"
 	"errors"
+	"net/http"
 	"net/netip"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -64,7 +66,7 @@ func CheckURL(address string, allowPrivate bool) (problem string) {
 }
 
 // sendToOrganization posts to each of the organization's webhooks that wants the topic. A repeat leaves out those that
-// are known to have the message.
+// are known to have the message, or to be gone.
 func (w *Webhooks) sendToOrganization(ctx context.Context, n ordersummary.Notification, s ordersummary.Summary,
 	isRepeat bool) []error {
 	name := s.Spec.Organization
@@ -79,7 +81,7 @@ func (w *Webhooks) sendToOrganization(ctx context.Context, n ordersummary.Notifi
 	all = slices.DeleteFunc(all, func(e organization.Endpoint) bool {
 		return !e.Webhook.Wants(n.Reason) ||
 			slices.ContainsFunc(e.Deliveries, func(d organization.Delivery) bool {
-				return d.Message == id && d.Delivered
+				return d.Message == id && (d.Delivered || d.Result == strconv.Itoa(http.StatusGone))
 			})
 	})
 	errs := make([]error, len(all))

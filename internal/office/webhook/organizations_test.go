@@ -58,9 +58,9 @@ func (a *acme) add(name, id, url string, topics ...string) {
 		Webhook: organization.Webhook{ID: id, URL: url, Topics: topics}, Secret: secret}))
 }
 
-func (a *acme) sender(allowPrivate bool) *Webhooks {
+func (a *acme) sender(allowPrivate bool, endpoints ...Endpoint) *Webhooks {
 	w, err := New(Options{Client: a.client, Orders: ordersummary.NewOrderReader(a.client), Vault: a.vault,
-		Config: Config{AllowPrivate: allowPrivate}})
+		Config: Config{AllowPrivate: allowPrivate, Endpoints: endpoints}})
 	must(a, err)
 	a.Cleanup(w.Close)
 	return w
@@ -159,7 +159,9 @@ func TestEachWebhookGetsAMessageUntilItHasIt(t *testing.T) {
 	a.add("acme", "bad", bad.URL)
 	a.add("acme", "good", good.URL)
 	a.add("rival", "good", rival.URL)
-	w := a.sender(true)
+	operator := newOrganizer(t)
+	w := a.sender(true, Endpoint{URL: operator.URL, SecretFiles: []string{secretFile(t, 1)}, AllowPrivate: true,
+		Organization: "acme"})
 	paid := a.effect(holdfast.NotificationPaid)
 	if err := w.Handle(t.Context(), paid); err == nil || !payment.KindOf(err).Retryable() {
 		t.Errorf("the first try: %v", err)
@@ -172,6 +174,9 @@ func TestEachWebhookGetsAMessageUntilItHasIt(t *testing.T) {
 	if got := a.deliveries(); !strings.HasSuffix(got, "bad paid 200 true 2, good paid 204 true 1") ||
 		!strings.HasPrefix(got, "gone paid 410 false") || len(good.got) != 1 || len(rival.got) != 0 {
 		t.Errorf("%s; %d requests to the good one, %d to the rival", got, len(good.got), len(rival.got))
+	}
+	if len(gone.got) != 1 || len(operator.got) != 1 {
+		t.Errorf("%d requests to the one that is gone, %d to the operator's", len(gone.got), len(operator.got))
 	}
 
 	first := good.last(t)

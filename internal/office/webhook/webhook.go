@@ -27,6 +27,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -47,6 +48,9 @@ type Webhooks struct {
 	endpoints          []endpoint
 	publicOnlyClient   *http.Client // connects to public addresses only
 	unrestrictedClient *http.Client // connects to any address
+	// delivered has the messages that an endpoint of the configuration has got while another receiver has not. A retry by
+	// another process sends them again.
+	delivered cache.Cache[string, struct{}]
 }
 
 const (
@@ -55,6 +59,8 @@ const (
 	headerBytesMax   = 16 << 10         // size limit for response headers
 	idlePerHost      = 4
 	idleMax          = 64
+	deliveredMax     = 100_000
+	deliveredKeep    = 3 * time.Hour // more than the longest wait for a retry
 )
 
 // New validates the configuration, reads the endpoints' signing secrets, and returns a Webhooks.
@@ -83,6 +89,7 @@ func New(o Options) (*Webhooks, error) {
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	timeout := cmp.Or(o.Config.Timeout, timeoutDefault)
 	return &Webhooks{
+		delivered:          cache.Cache[string, struct{}]{Max: deliveredMax},
 		cfg:                o,
 		endpoints:          endpoints,
 		publicOnlyClient:   newClient(timeout, publicOnly),
@@ -137,14 +144,20 @@ func (w *Webhooks) sendToAll(ctx context.Context, n ordersummary.Notification, i
 	if err != nil {
 		return err
 	}
-	if e, ok := findEndpoint(w.endpoints, summary.Spec, n.Reason); ok {
-		_, err = w.send(ctx, e, messageID(n), n, summary)
+	id := messageID(n)
+	_, isDelivered := w.delivered.Get(id)
+	if e, ok := findEndpoint(w.endpoints, summary.Spec, n.Reason); ok && !(isRepeat && isDelivered) {
+		_, err = w.send(ctx, e, id, n, summary)
+		isDelivered = err == nil
 	}
 	// One receiver's final refusal must not end the retries for another.
 	for _, other := range w.sendToOrganization(ctx, n, summary, isRepeat) {
 		if other != nil && (err == nil || !payment.KindOf(err).Retryable()) {
 			err = other
 		}
+	}
+	if err != nil && isDelivered {
+		w.delivered.Set(id, struct{}{}, deliveredKeep)
 	}
 	return err
 }

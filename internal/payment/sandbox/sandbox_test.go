@@ -477,3 +477,11 @@ func TestBrowserConfirmsPayment(t *testing.T) {
 		t.Errorf("a browser captured: %d", answer.StatusCode)
 	}
 }
+
+// A buyer who has come back from the bank's page with the browser's button can pay in another way.
+func TestAPaymentThatWaitsForAuthenticationCanBeConfirmedAgain(t *testing.T) {
+	b := open(t, sandbox.Config{})
+	p := b.is(b.paid("pm_card_authenticationRequired"), payment.StatusRequiresAction)
+	b.must(b.Act(p.Ref, sandbox.ActConfirm, sandbox.ActArguments{Method: "pm_card_visa"}))
+	b.is(p, payment.StatusAuthorised)
+}

@@ -11,7 +11,7 @@ import (
 // confirm attempts to pay a Stripe payment intent with method m. If m requires authentication, the buyer is sent to the
 // simulated bank page under baseURL, and from there to returnURL.
 func (s *Server) confirm(in *intent, m Method, returnURL, baseURL string) *apiError {
-	if in.Status != needsMethod {
+	if in.Status != needsMethod && in.Status != needsAction {
 		return unexpectedState(in, "confirmed")
 	}
 	if !slices.Contains(in.PaymentMethodTypes, m.Type) {
@@ -24,6 +24,7 @@ func (s *Server) confirm(in *intent, m Method, returnURL, baseURL string) *apiEr
 	}
 	in.PaymentMethod = new(m.ID)
 	in.LastPaymentError = nil
+	in.NextAction = nil
 	in.private.Method = m.ID
 	in.private.ReturnURL = returnURL
 	switch {

@@ -40,7 +40,7 @@ var table = [256]row{
 	87: define[CancelInvoice]("cancel_invoice", owners|role.BoxOffice, audited|keyed),
 
 	16: define[PutEvent]("put_event", owners, long|audited),
-	17: define[SetSale]("set_sale", owners, audited|keyed),
+	17: define[SetSale]("set_sale", owners, priority|audited|keyed),
 	18: define[Block]("block", owners|role.BoxOffice, audited|keyed),
 	24: define[PutPicture]("put_picture", owners, long),
 	90: define[PutCodes]("put_codes", owners, audited),
@@ -97,7 +97,7 @@ var table = [256]row{
 	108: define[ReturnTicket]("return_ticket", frontends, 0),
 	109: define[WithdrawReturn]("withdraw_return", frontends, 0),
 
-	78: define[PutPerson]("put_person", frontends, preparatory),
+	78: define[PutPerson]("put_person", frontends, priority|preparatory),
 	92: define[CorrectPerson]("correct_person", owners|role.BoxOffice|role.Support, audited|keyed),
 	79: define[ErasePerson]("erase_person", settlement, audited),
 
@@ -147,7 +147,7 @@ const (
 type flags uint16
 
 const (
-	priority     flags = 1 << iota // frees seats, completes a payment or admits a guest: see HasPriority
+	priority     flags = 1 << iota // frees seats, completes a payment, stops a sale or admits a guest: see HasPriority
 	keyed                          // can have an idempotency key: see CanHaveKey
 	preparatory                    // can carry the next command's key: see IsPreparatory
 	directory                      // only the directory executes it, not a shard
@@ -244,8 +244,8 @@ func (k Kind) ForDirectory() bool { return table[k].flags&directory != 0 }
 // MayBeLong reports whether commands of this kind may be longer than holdfast.CommandBytesMax.
 func (k Kind) MayBeLong() bool { return table[k].flags&long != 0 }
 
-// HasPriority reports whether commands of this kind free seats, complete a payment or admit a guest. The leader reserves
-// part of its command queue for them, so that a flood of new holds cannot keep buyers from paying.
+// HasPriority reports whether commands of this kind free seats, complete a payment, stop a sale or admit a guest. The leader
+// reserves part of its command queue for them, so that a flood of new holds cannot keep buyers from paying.
 func (k Kind) HasPriority() bool { return table[k].flags&priority != 0 }
 
 // CanHaveKey reports whether commands of this kind can have an idempotency key. This is true only for commands that

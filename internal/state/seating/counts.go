@@ -73,7 +73,7 @@ func (c Counts) Public() holdfast.Counts {
 
 // VisibleCounts returns the counts that people see, for the spec that the inventory was last given. They leave out the
 // units that the organizer has removed, which the inventory keeps as blocked. The total counts tickets only, without
-// extras such as parking. Units on public sale count as free only as far as their days have room.
+// extras such as parking. Units count as free only as far as their days have room.
 func (inv *Inventory) VisibleCounts(spec *eventspec.Spec) (total holdfast.Counts,
 	sections, tiers, allocations []holdfast.Counts) {
 	bySection := inv.BySection()

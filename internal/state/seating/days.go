@@ -130,11 +130,18 @@ func (inv *Inventory) pickReturned(
 // limitByDays lowers the free counts of VisibleCounts to what the days have room for.
 func (inv *Inventory) limitByDays(spec *eventspec.Spec, total *Counts, bySection, byTier, byAllocation []Counts) {
 	stock := inv.Stock()
+	_, blockedInPublic := inv.geometry.days.Available(stock)
+	for tier := range byTier {
+		stock[tier].Free = int(byTier[tier][holdfast.Free]) // with those of allocations
+	}
 	available, blocked := inv.geometry.days.Available(stock)
 	total[holdfast.Free] -= uint32(blocked)
-	byAllocation[holdfast.Public][holdfast.Free] -= min(uint32(blocked), byAllocation[holdfast.Public][holdfast.Free])
 	for tier := range byTier {
-		byTier[tier][holdfast.Free] -= uint32(stock[tier].Free - available[tier])
+		byTier[tier][holdfast.Free] = uint32(available[tier])
+	}
+	byAllocation[holdfast.Public][holdfast.Free] -= min(uint32(blockedInPublic), byAllocation[holdfast.Public][holdfast.Free])
+	for i := range byAllocation {
+		byAllocation[i][holdfast.Free] = min(byAllocation[i][holdfast.Free], total[holdfast.Free])
 	}
 	for i := range bySection {
 		free := &bySection[i][holdfast.Free]

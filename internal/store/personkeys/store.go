@@ -54,7 +54,7 @@ const (
 type Config struct {
 	Disk      disk.Disk
 	FailStop  *disk.FailStop // stops the node at the first write error
-	IsDiskLow func() bool    // reports whether the disk is nearly full, in which case new keys are refused
+	IsDiskLow func() bool    // reports whether the disk is nearly full, in which case a ballot's new keys are refused
 	Log       *slog.Logger
 }
 
@@ -187,7 +187,7 @@ func (s *Store) checkKey(k *holdfast.PersonKey, pending int, newKeys *[]holdfast
 			Message: fmt.Sprintf(
 				"this member stores the maximum of %d keys to personal data: erase buyers of past events", keysMax),
 		}
-	case s.IsDiskLow():
+	case s.IsDiskLow() && k.Hold.IsBallotEntry(): // buyers who have seats must still be able to pay
 		return &holdfast.Error{Kind: holdfast.Overloaded, Message: "the disk is nearly full; the key was not stored"}
 	}
 	*newKeys = append(*newKeys, *k)

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/store/disk"
@@ -194,5 +195,19 @@ func TestOldKeysAreReadFromDisk(t *testing.T) {
 				t.Errorf("a key in a damaged segment: %v", err)
 			}
 		})
+	})
+}
+
+func TestANearlyFullDiskTakesTheKeysOfBuyersWhoHaveSeats(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, err := Open(Config{Disk: memcluster.NewDisk(1, 4<<30).Mount(), FailStop: &disk.FailStop{Fatal: func(error) {}},
+			IsDiskLow: func() bool { return true }, Log: slog.New(slog.DiscardHandler)})
+		disktest.Must(t, err)
+		go s.Run(t.Context())
+		disktest.Must(t, s.Put(t.Context(), holdfast.PersonKey{Event: 1, Hold: holdfast.HoldID{1}}))
+		entry := holdfast.PersonKey{Event: 1, Hold: holdfast.NewBallotEntryID(1, time.Now(), [6]byte{})}
+		if err := s.Put(t.Context(), entry); !errors.Is(err, holdfast.Overloaded) {
+			t.Errorf("the key of a ballot's entry: %v", err)
+		}
 	})
 }

@@ -33,6 +33,7 @@ type modelOrder struct {
 	orderFee  holdfast.Amounts
 	remaining int64
 	kept      byRate
+	lostFees  byRate // what chargebacks have taken from kept
 	entries   []holdfast.LedgerEntry
 	booked    map[ledgerKey]holdfast.LedgerPart // the revenue at the last entry
 

@@ -81,9 +81,9 @@ func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// tellOfVoidTickets notifies of refunded tickets at once, unless a refund at the provider will do so.
+// tellOfVoidTickets notifies of a refund at once, unless a refund at the provider will do so.
 func (m *model) tellOfVoidTickets(h *modelHold, tickets []*modelTicket, gets int64) {
-	if o := h.order; len(tickets) > 0 && o.state != holdfast.OrderUnpaid && (gets == 0 || o.payment == nil) {
+	if o := h.order; (len(tickets) > 0 || gets > 0) && o.state != holdfast.OrderUnpaid && (gets == 0 || o.payment == nil) {
 		m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationRefunded, tickets: numbersOf(tickets)})
 	}
 }
@@ -278,6 +278,11 @@ func (m *model) deduct(p *modelPayment, kind holdfast.LedgerEntryKind, amount in
 		o := p.order.order
 		credit = min(amount, o.remaining)
 		o.remaining = o.remaining - credit
+		if kind == holdfast.LedgerChargeback {
+			for bps, part := range o.partOf(o.kept, min(amount-credit, o.kept.sum())) {
+				o.lostFees.add(bps, part.sum, part.tax)
+			}
+		}
 		rest = o.takeKept(amount - credit)
 	}
 	notSent := min(rest, p.unsent())
@@ -370,7 +375,7 @@ func (m *model) dispute(e *modelEvent, c *command.Dispute) holdfast.Outcome {
 }
 
 // reverseChargeback gives the money of a lost dispute to the tickets that are left, then to the organizer as far as it was
-// a loss, and the rest to the buyer.
+// kept fees or a loss, and the rest to the buyer.
 func (m *model) reverseChargeback(p *modelPayment, lost modelDispute) {
 	p.ledger.ChargedBack -= lost.AmountMinor
 	rest := lost.AmountMinor
@@ -380,6 +385,11 @@ func (m *model) reverseChargeback(p *modelPayment, lost modelDispute) {
 		back := min(lost.credit, open.sum()-o.remaining)
 		o.remaining += back
 		rest -= back
+		for bps, part := range o.partOf(o.lostFees, min(rest, o.lostFees.sum())) {
+			o.lostFees.add(bps, -part.sum, -part.tax)
+			o.kept.add(bps, part.sum, part.tax)
+			rest -= part.sum
+		}
 	}
 	loss := min(rest, p.ledger.ChargebackLoss)
 	p.ledger.ChargebackLoss -= loss

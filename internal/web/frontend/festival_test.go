@@ -193,11 +193,22 @@ func TestACheckoutOverTheAPIBeginsOnlyForTheExpectedTotal(t *testing.T) {
 
 func TestSoldOutKindsStayInTheListAndLeadToTheWaitlist(t *testing.T) {
 	g := newTestCluster(t, festivalSpec())
-	s := g.serve()
+	s := g.serve(withPersons)
 	first := newBrowser(t)
 	first.checkout(s, first.hold(s, wishFor(seatwish.Kind{Section: saturdays, Count: 3})), annsDetails)
-	s = g.serve() // it reads the event as it is now
+	s = g.serve(withMail(&mailbox{}), withPersons) // it reads the event as it is now
 	b := newBrowser(t)
 	b.get(s, "/e/dunes/seats").wantText(`id="tickets-0">Sold out`, `href="/e/dunes/waitlist?count=1&amp;section=0"`)
 	b.get(s, "/e/dunes/waitlist?count=1&section=0").wantText(`<option value="0" selected>Pass`)
+}
+
+func TestAnAllocationAddsNoPlacesToTheDays(t *testing.T) {
+	spec := festivalSpec()
+	spec.Allocations = []eventspec.Allocation{{Name: "guests", Spans: []eventspec.Span{{First: 0, Last: 3}}}}
+	g := newTestCluster(t, spec)
+	e, err := g.client.Event(t.Context(), g.event)
+	must(t, err)
+	if e.Total.Free != 8 || e.Tiers[passes].Free != 3 {
+		t.Errorf("%d places are free, and %d passes; want 8 and 3", e.Total.Free, e.Tiers[passes].Free)
+	}
 }

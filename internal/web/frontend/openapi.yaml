@@ -878,6 +878,7 @@ components:
         key: {type: string, description: the visitor's queue key; sent only on joining}
         batch_index: {type: integer, description: index within the join batch}
         proof: {items: {type: string}, type: array}
+        account: {type: string, description: 'Only after a join with an assertion. Without cookies, send it as `Authorization: account …` to read the customer''s orders.'}
         next_poll_ms: {type: integer, minimum: 1}
         availability: {type: string, enum: [unknown, likely, possible, unlikely, none]}
         wait_min_ms: {type: integer, description: 'The expected wait; both 0: unknown.'}

@@ -1584,7 +1584,7 @@ components:
       description: Amounts is holdfast.Amounts with its total.
     Announcement:
       properties:
-        change: {type: string, description: 'one sentence of English, with all times'}
+        change: {type: string, description: 'in English, with all times'}
         orders: {type: integer, description: those that have tickets}
         mails: {type: integer, description: 'For a change: the orders with an address; friends who hold tickets get a mail too. For a mail to the holders: the people who get it.'}
         refund: {$ref: '#/components/schemas/Money', description: 'For a cancellation: what the payment provider would refund, and what you would have to return yourself.'}

@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"net/url"
 	"slices"
 	"strings"
 	"testing"
@@ -111,4 +112,19 @@ func TestPagesShowThePlanAsItWasChangedDuringTheSale(t *testing.T) {
 		b.get(s, path).want(200).wantText("€18.00").wantNoText("5.00", "Terrace")
 	}
 	b.requestHold(s, theSeats(30, 15)).wantText("row 7, seat 7", "row 7, seat 5")
+}
+
+func TestAWheelchairSpaceIsCalledSoAndStaysChosen(t *testing.T) {
+	spec := arenaSpec("handball")
+	spec.Tiers[0].PriceMinor = 0
+	s := newTestCluster(t, spec).serve(withPersons)
+	b := newBrowser(t)
+	refused := b.form(s, "/e/handball/seats", "/e/handball/hold", url.Values{"count": {"9"}, "accessible": {"1"}})
+	b.get(s, refused.header.Get("Location")).wantText(`name="accessible" value="1" checked`)
+
+	h := b.hold(s, shop.CreateHoldRequest{Best: &shop.BestRequest{Count: 1}, Accessible: true})
+	b.get(s, "/e/handball/checkout").wantText("seat 13 (wheelchair space)")
+	order, err := url.Parse(b.checkout(s, h, annsDetails).URL)
+	must(t, err)
+	b.get(s, order.RequestURI()).wantText("<dd>Wheelchair space</dd>")
 }

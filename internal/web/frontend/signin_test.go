@@ -381,6 +381,17 @@ func TestShopAssertions(t *testing.T) {
 			t.Errorf("%s: %s", what, a.body)
 		}
 	}
+
+	// A shop front on another site has no cookies.
+	var joined struct{ Account string }
+	newBrowser(t).api(s, "POST", path,
+		queuehttp.JoinQueueRequest{Assertion: sign(jwt.SigningMethodEdDSA, private, claims(same))}).into(&joined)
+	if q := newBrowser(t).api(s, "POST", path, queuehttp.JoinQueueRequest{}, "Authorization", "Account "+joined.Account).
+		entry(); q.Number != p.Number {
+		t.Errorf("with the account in the header: number %d, had %d", q.Number, p.Number)
+	}
+	newBrowser(t).api(s, "POST", path, queuehttp.JoinQueueRequest{}, "Authorization", "Account x"+joined.Account).want(401)
+
 	b := newBrowser(t)
 	link := "/signin/assertion?" + url.Values{
 		"event":     {"evening"},

@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
@@ -117,7 +118,7 @@ func (s *Server) buildShared() {
 		CallsMax:  limits.callsMax(),
 		Log:       cfg.Logger,
 	})
-	accountKey := func() []byte { return cfg.Secret.OldestKey(clustersecret.ForAccounts, 0) }
+	accountKey := func(event holdfast.EventID) []byte { return cfg.Secret.OldestKey(clustersecret.ForAccounts, event) }
 	if cfg.Persons != nil {
 		accountKey = cfg.Persons.AccountKey
 	}

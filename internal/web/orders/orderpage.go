@@ -36,6 +36,7 @@ func (s *Service) orderPage(r *server.Request, link ticketLink) error {
 		BoughtMs:     order.SoldAt.UnixMilli(),
 		Bill:         present.Bill(p, summary.Bill),
 	}
+	v.RefundIsPending = v.Refunded.AmountMinor > order.Ledger.Refunded
 	v.HasMoved = len(order.MovedTo) > 0
 	if order.PaidBy != nil {
 		v.MovedFrom = order.PaidBy.Code

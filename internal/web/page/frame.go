@@ -189,6 +189,7 @@ type Seat struct {
 	Index                holdfast.SeatIndex
 	Section, Row, Number string
 	Tier                 string
+	IsWheelchairSpace    bool
 	Extra                bool           // true for an extra such as parking; Section then holds its name
 	PriceType            string         // empty means the event has no price types
 	Price                holdfast.Money // with discount, fees and tax

@@ -286,10 +286,11 @@ type SeatsView struct {
 
 // SeatRequest is a request for the best available seats.
 type SeatRequest struct {
-	Count   int
-	Tier    holdfast.TierIndex    // holdfast.AnyTier means no preference
-	Section holdfast.SectionIndex // holdfast.AnySection means no preference
-	Code    string
+	Count      int
+	Tier       holdfast.TierIndex    // holdfast.AnyTier means no preference
+	Section    holdfast.SectionIndex // holdfast.AnySection means no preference
+	Code       string
+	Accessible bool // for a wheelchair space
 }
 
 // Section is a part of the venue on the map.
@@ -418,11 +419,12 @@ type OrderView struct {
 	MovedFrom holdfast.OrderCode
 	HasMoved  bool
 	// Changes lists refunds and the like. With Total they add up to NewTotal.
-	Changes  []Change
-	NewTotal holdfast.Money
-	Refunded holdfast.Money
-	Receipts []Link   // the PDFs of the receipt and the credit notes, oldest first
-	Reminder []string // the sentences that ask for the payment of an open invoice
+	Changes         []Change
+	NewTotal        holdfast.Money
+	Refunded        holdfast.Money
+	RefundIsPending bool     // some of Refunded has not left yet
+	Receipts        []Link   // the PDFs of the receipt and the credit notes, oldest first
+	Reminder        []string // the sentences that ask for the payment of an open invoice
 	// FailedRefund is the amount whose refund failed. The organizer must repay it some other way.
 	FailedRefund  holdfast.Money
 	Mail          string // masked, such as a…@example.org; may be empty

@@ -276,9 +276,13 @@ func (v *Vault) MailHash(organization, mail string) (contact holdfast.MailHash) 
 	return contact
 }
 
-// AccountKey returns the key from which the ids of signed-in visitors are derived. Like MailHash it depends only on the first
-// master key, so a person stays the same when the frontends' secret is replaced.
-func (v *Vault) AccountKey() []byte { return v.masterKeys.current().accountKey }
+// AccountKey returns the key from which the ids of an event's signed-in visitors are derived. Like MailHash it depends only on
+// the first master key, so a person stays the same when the frontends' secret is replaced.
+func (v *Vault) AccountKey(event holdfast.EventID) []byte {
+	mac := hmac.New(sha256.New, v.masterKeys.current().accountKey)
+	mac.Write(binary.LittleEndian.AppendUint32(nil, uint32(event)))
+	return mac.Sum(nil)
+}
 
 // associatedData returns the AEAD data that binds a ciphertext to its event, hold and salt. Do not change the purpose
 // strings that callers pass: all personal data would become unreadable.

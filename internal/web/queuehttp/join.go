@@ -228,6 +228,9 @@ func (s *Service) joinQueue(r *server.Request) error {
 		s.mailRecoveryLink(r, &entry, response.Token)
 	}
 	response.Key = hex.EncodeToString(entry.Token.Key[:])
+	if body.Assertion != "" {
+		response.Account = r.AccountText(r.Visitor.Account)
+	}
 	response.BatchIndex = &entry.Token.IndexInBatch
 	response.Proof = hexHashes(entry.Token.Proof)
 	return r.JSON(http.StatusOK, response)

@@ -26,15 +26,17 @@ type EntryResponse struct {
 	// In the order of calls; null before the draw.
 	Position *uint32 `json:"position" jsonschema:"oneof_type=integer;null"`
 	// -1: not known before the draw.
-	Ahead        int64    `json:"ahead" jsonschema:"minimum=-1"`
-	CalledUpTo   uint32   `json:"called_up_to"`
-	Joined       uint32   `json:"joined"`
-	Token        string   `json:"token,omitempty"`       // set only when the token was issued or renewed
-	Key          string   `json:"key,omitempty"`         // the visitor's queue key; sent only on joining
-	BatchIndex   *uint16  `json:"batch_index,omitempty"` // index within the join batch
-	Proof        []string `json:"proof,omitempty"`
-	NextPollMs   int64    `json:"next_poll_ms" jsonschema:"minimum=1"`
-	Availability string   `json:"availability" jsonschema_extras:"enumOf=Availability"`
+	Ahead      int64    `json:"ahead" jsonschema:"minimum=-1"`
+	CalledUpTo uint32   `json:"called_up_to"`
+	Joined     uint32   `json:"joined"`
+	Token      string   `json:"token,omitempty"`       // set only when the token was issued or renewed
+	Key        string   `json:"key,omitempty"`         // the visitor's queue key; sent only on joining
+	BatchIndex *uint16  `json:"batch_index,omitempty"` // index within the join batch
+	Proof      []string `json:"proof,omitempty"`
+	// Only after a join with an assertion. Without cookies, send it as `Authorization: Account …` to read the customer's orders.
+	Account      string `json:"account,omitempty"`
+	NextPollMs   int64  `json:"next_poll_ms" jsonschema:"minimum=1"`
+	Availability string `json:"availability" jsonschema_extras:"enumOf=Availability"`
 	// The expected wait; both 0: unknown.
 	WaitMinMs  int64  `json:"wait_min_ms"`
 	WaitMaxMs  int64  `json:"wait_max_ms"`

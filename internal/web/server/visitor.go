@@ -26,7 +26,13 @@ type Visitor struct {
 // identify identifies the sender of a request from its cookies and Authorization header.
 func (s *Server) identify(r *http.Request) (v Visitor) {
 	scheme, credential, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	account := ""
+	if c, err := r.Cookie(CookieAccount); err == nil {
+		account = c.Value
+	}
 	switch {
+	case strings.EqualFold(scheme, "Account"):
+		account = credential
 	case strings.EqualFold(scheme, "Queue"):
 		v.Token = credential
 	case strings.EqualFold(scheme, "Visitor"):
@@ -38,10 +44,8 @@ func (s *Server) identify(r *http.Request) (v Visitor) {
 			v.Secret, v.HasSecret = ParseSecret(c.Value)
 		}
 	}
-	if c, err := r.Cookie(CookieAccount); err == nil {
-		if a, ok := s.decodeAccount(c.Value); ok {
-			v.Account = a
-		}
+	if a, ok := s.decodeAccount(account); ok {
+		v.Account = a
 	}
 	for _, c := range r.Cookies() {
 		if event, ok := strings.CutPrefix(c.Name, CookieRejoins); ok {
@@ -106,6 +110,9 @@ func (s *Server) EncodeAccount(a Account, until time.Time) string {
 }
 
 func (s *Server) decodeAccount(text string) (Account, bool) {
+	if text == "" {
+		return Account{}, false
+	}
 	b := s.cfg.Secret.OpenCookie("account", text)
 	if len(b) < 1+32+8 {
 		return Account{}, false
@@ -115,6 +122,9 @@ func (s *Server) decodeAccount(text string) (Account, bool) {
 }
 
 // SetAccount signs the visitor in, for AccountLife.
-func (r *Request) SetAccount(a Account) {
-	r.SetCookie(CookieAccount, r.server.EncodeAccount(a, r.server.cfg.Now().Add(AccountLife)), AccountLife)
+func (r *Request) SetAccount(a Account) { r.SetCookie(CookieAccount, r.AccountText(a), AccountLife) }
+
+// AccountText returns the value of the account cookie, which a client without cookies sends as "Authorization: Account".
+func (r *Request) AccountText(a Account) string {
+	return r.server.EncodeAccount(a, r.server.cfg.Now().Add(AccountLife))
 }

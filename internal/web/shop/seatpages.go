@@ -100,7 +100,8 @@ func acceptsCode(spec *eventspec.Spec) bool {
 
 // seatRequest reads, from the query string, the initial values of the form that asks for the best available seats.
 func seatRequest(r *server.Request) page.SeatRequest {
-	v := page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection}
+	v := page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection,
+		Accessible: r.FormValue("accessible") != ""}
 	if n, err := strconv.ParseUint(r.FormValue("count"), 10, 8); err == nil && n > 0 {
 		v.Count = int(n)
 	}
@@ -122,6 +123,9 @@ func seatQuery(r *server.Request) string {
 	}
 	if asked.Tier != holdfast.AnyTier {
 		query += fmt.Sprintf("&tier=%d", asked.Tier)
+	}
+	if asked.Accessible {
+		query += "&accessible=1"
 	}
 	return query
 }

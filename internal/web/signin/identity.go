@@ -35,7 +35,7 @@ var IdentityStrength = map[eventspec.Identity]string{
 // unique name under that method, such as a mail address.
 func (s *Service) NewAccount(kind eventspec.Identity, subject string) server.Account {
 	a := server.Account{Kind: kind}
-	h := hmac.New(sha256.New, s.cfg.AccountKey())
+	h := hmac.New(sha256.New, s.cfg.AccountKey(0))
 	h.Write([]byte{byte(kind)})
 	h.Write([]byte(subject))
 	h.Sum(a.Hash[:0])
@@ -92,8 +92,7 @@ var errEntrantUnknown = apierror.New(http.StatusUnauthorized, "identity_required
 
 // AccountKey returns the key that identifies a signed-in visitor in an event's queue.
 func (s *Service) AccountKey(a server.Account, event holdfast.EventID) holdfast.QueueKey {
-	h := hmac.New(sha256.New, s.cfg.AccountKey())
-	h.Write(binary.LittleEndian.AppendUint32([]byte{0}, uint32(event))) // no kind of account is 0
+	h := hmac.New(sha256.New, s.cfg.AccountKey(event))
 	h.Write(a.Hash[:])
 	return holdfast.QueueKey(h.Sum(nil))
 }

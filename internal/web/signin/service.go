@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
@@ -18,8 +19,9 @@ import (
 type Config struct {
 	Secret *clustersecret.Secrets
 	Mailer *mailer.Mailer
-	// AccountKey returns the key from which the ids of signed-in visitors are derived. It must never change.
-	AccountKey func() []byte
+	// AccountKey returns the key from which the ids of signed-in visitors are derived: for one event, or with 0 for
+	// the whole site. It must never change.
+	AccountKey func(holdfast.EventID) []byte
 
 	OIDC      *OIDCConfig
 	Shops     []ShopConfig
