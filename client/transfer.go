@@ -21,7 +21,13 @@ type TicketRequest struct {
 	Ticket holdfast.TicketID
 	// Version is the ticket's version at that time. If it has another now, the request is refused with
 	// holdfast.TicketChanged, because the ticket may have changed hands.
-	Version uint32
+	Version        uint32
+	IdempotencyKey string // optional, for retries: see HoldRequest.IdempotencyKey
+}
+
+// header gives each ticket and each kind of command keys of their own.
+func (r *TicketRequest) header(kind command.Kind) command.Header {
+	return conn.BuyerHeader(holdfast.CommandID{}, r.IdempotencyKey, kind, holdfast.BuyerID{byte(r.Ticket.Number)}, r.Ticket.Order.Hold())
 }
 
 // OfferRequest offers a ticket to a friend.
@@ -48,16 +54,17 @@ func (c *Client) OfferTicket(ctx context.Context, req OfferRequest) (holdfast.Tr
 	if req.Transfer.IsZero() {
 		req.Transfer = NewTransferID(req.Ticket.Order.Event())
 	}
-	_, err := c.conn().Submit(ctx, req.Event, &command.OfferTicket{Order: req.Ticket.Order,
+	_, err := c.conn().Submit(ctx, req.Event, &command.OfferTicket{Header: req.header(command.KindFor[command.OfferTicket]()),
+		Order:  req.Ticket.Order,
 		Ticket: req.Ticket.Number, Version: req.Version, Transfer: req.Transfer, MailHash: req.MailHash,
 		Person: req.Person})
 	return req.Transfer, err
 }
 
 // WithdrawOffer ends an offer. It is refused with holdfast.TransferEnded if the friend has accepted it.
-func (c *Client) WithdrawOffer(ctx context.Context, event holdfast.EventRef, order holdfast.OrderID,
-	transfer holdfast.TransferID) error {
-	_, err := c.conn().Submit(ctx, event, &command.WithdrawOffer{Order: order, Transfer: transfer})
+func (c *Client) WithdrawOffer(ctx context.Context, req TicketRequest, transfer holdfast.TransferID) error {
+	_, err := c.conn().Submit(ctx, req.Event, &command.WithdrawOffer{Header: req.header(command.KindFor[command.WithdrawOffer]()),
+		Order: req.Ticket.Order, Transfer: transfer})
 	return err
 }
 
@@ -87,7 +94,8 @@ func (c *Client) OrdersHeldBy(ctx context.Context, event holdfast.EventRef, mail
 // refunded when the seat is sold again. Repeating it changes nothing. It is refused with holdfast.ReturnNotAllowed unless
 // the event allows resale now, the buyer has the ticket, and it was free or paid through the provider.
 func (c *Client) ReturnTicket(ctx context.Context, req TicketRequest) error {
-	_, err := c.conn().Submit(ctx, req.Event, &command.ReturnTicket{Order: req.Ticket.Order, Ticket: req.Ticket.Number, Version: req.Version})
+	_, err := c.conn().Submit(ctx, req.Event, &command.ReturnTicket{Header: req.header(command.KindFor[command.ReturnTicket]()),
+		Order: req.Ticket.Order, Ticket: req.Ticket.Number, Version: req.Version})
 	return err
 }
 
@@ -101,7 +109,8 @@ func (c *Client) PreviewReturn(ctx context.Context, event holdfast.EventRef, ord
 
 // WithdrawReturn makes a returned ticket valid again, with its old code. It is refused with holdfast.SeatTaken while
 // another buyer holds or has the seat, and with holdfast.TicketNotValid once the ticket is refunded.
-func (c *Client) WithdrawReturn(ctx context.Context, event holdfast.EventRef, ticket holdfast.TicketID) error {
-	_, err := c.conn().Submit(ctx, event, &command.WithdrawReturn{Order: ticket.Order, Ticket: ticket.Number})
+func (c *Client) WithdrawReturn(ctx context.Context, req TicketRequest) error {
+	_, err := c.conn().Submit(ctx, req.Event, &command.WithdrawReturn{Header: req.header(command.KindFor[command.WithdrawReturn]()),
+		Order: req.Ticket.Order, Ticket: req.Ticket.Number})
 	return err
 }

@@ -163,11 +163,16 @@ func (m *Machine) markInvoicePaid(c *command.MarkInvoicePaid) holdfast.Outcome {
 		return outcome
 	}
 
+	due := m.state.detailsOf(m.state.orders.At(order))
+	paid := due.RemainingMinor + due.Kept.minor()
+	if c.ExpectedMinor != 0 && c.ExpectedMinor != paid {
+		return holdfast.AmountMismatch
+	}
+
 	details := m.editDetails(order)
 	details.InvoiceOpen = false
 	details.InvoiceWay = cmp.Or(c.Way, holdfast.ByTransfer)
 	details.InvoiceCashier = m.event(c.Event).cashierNumber(m.author)
-	paid := details.RemainingMinor + details.Kept.minor()
 	m.bookNote(order, holdfast.LedgerInvoicePaid, paid)
 	m.record(order, changeInvoicePaid.of(0, paid))
 	return holdfast.OK

@@ -31,7 +31,7 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 	now := &next.Details
 	text("venue.name", was.Venue.Name, now.Venue.Name, holdfast.NotificationVenueChanged)
 	text("venue.address", was.Venue.Address, now.Venue.Address, holdfast.NotificationVenueChanged)
-	text("venue.time_zone", old.TimeZone.Name, next.TimeZone.Name, holdfast.NotificationVenueChanged)
+	text("venue.time_zone", old.TimeZone.Name, next.TimeZone.Name, holdfast.NotificationEventChanged)
 	add(timeChanges(was.Doors, now.Doors), "doors", holdfast.NotificationEventChanged, "the doors open at another time")
 	add(timeChanges(was.Starts, now.Starts), "starts", holdfast.NotificationEventChanged, "the event starts at another time")
 	add(timeChanges(was.Ends, now.Ends), "ends", holdfast.NotificationEventChanged, "the event ends at another time")

@@ -325,7 +325,7 @@ func TestChangesForTicketHoldersNeedAConfirmation(t *testing.T) {
 	}{
 		{"venue.name", venue, func(s *spec) { s.Details.Venue = eventspec.Venue{Name: "Barn"} }},
 		{"venue.address", venue, func(s *spec) { s.Details.Venue.Address = "Market 2" }},
-		{"venue.time_zone", venue, func(s *spec) { s.TimeZone.Name = "Europe/London" }},
+		{"venue.time_zone", changed, func(s *spec) { s.TimeZone.Name = "Europe/London" }},
 		{"doors", changed, func(s *spec) { s.Details.Doors = eventspec.LocalTime{} }},
 		{"ends", changed, func(s *spec) { s.Details.Ends.UnixMs += hour }},
 		{"performers", changed, func(s *spec) { s.Details.Performers = []string{"Ben", "Cid"} }},

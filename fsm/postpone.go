@@ -34,7 +34,7 @@ func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Out
 	next.Details.Doors = c.Doors
 	next.Details.Starts = c.Starts
 	next.Details.Ends = c.Ends
-	next.Days = old.DaysAfterPostponement(c.Starts)
+	next.Days = c.ApplyTo(old.Days)
 	next.Postponed.RefundUntilMs = c.RefundUntilMs
 	latest := postponement{OrdersEnd: m.nextOrderSlot(), AtMs: now, UntilMs: c.RefundUntilMs}
 	corrects := c.Starts.UnixMs == old.Details.Starts.UnixMs

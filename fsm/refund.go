@@ -164,6 +164,9 @@ func (m *Machine) checkClaim(c *command.Refund, claim *RefundClaim, payer uint32
 		return plan, holdfast.LedgerFull
 	}
 	plan = m.state.planRefund(payer, claim.paid, amount, claim.keepFees)
+	if c.ExpectedMinor != 0 && (c.ExpectedMinor != plan.owed || c.ExpectedPaidOut != m.state.payoutOf(c, o).way) {
+		return plan, holdfast.AmountMismatch
+	}
 	plan.named = claim.named
 	plan.selected = claim.selected
 	return plan, holdfast.OK

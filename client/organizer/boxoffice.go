@@ -37,6 +37,8 @@ holdfast order sell hamlet --best 4 --allocation press --by complimentary`,
 type InvoicePayment struct {
 	OrderAction
 	By string `json:"by,omitempty" help:"cash, card or transfer, the default"`
+	// The payment is refused with holdfast.AmountMismatch if another amount is due.
+	ExpectedMinor *int64 `json:"expected_minor,omitempty" help:"what has arrived: refuse it if another amount is due"`
 }
 
 // InvoiceCancellation cancels an order whose invoice is open.

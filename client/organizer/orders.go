@@ -153,6 +153,9 @@ type RefundRequest struct {
 	// you owing for an order that was not paid online. The order's other tickets stay valid.
 	Owed      bool   `json:"owed,omitempty" help:"with --by-hand: refund nothing new, and record that what you owed is paid"`
 	CommandID string `json:"command_id,omitempty" help:"repeats the command of an unknown outcome, if it had no key"`
+	// The Amount and the PaidOut of a preview. The refund is refused with holdfast.AmountMismatch if it would now have others.
+	ExpectedMinor   *int64 `json:"expected_minor,omitempty" help:"refuse it unless the buyer gets this amount, as in a preview"`
+	ExpectedPaidOut string `json:"expected_paid_out,omitempty" help:"with the expected amount: the way of paying out that the preview named, if any"`
 }
 
 // RefundPreview is what a refund would do.

@@ -23,17 +23,3 @@ func (t LocalTime) wallClock() (day, ms int64, ok bool) {
 func firstOfMarch(year int64) int64 { return 365*year + year/4 - year/100 + year/400 }
 
 func daysBeforeMonth(sinceMarch int64) int64 { return (153*sinceMarch + 2) / 5 }
-
-// formatDate writes a day of wallClock as 2006-01-02.
-func formatDate(day int64) string {
-	const daysOf400Years = 146_097
-	year := day*400/daysOf400Years + 1 // at most two too many
-	for range 2 {
-		if firstOfMarch(year) > day {
-			year--
-		}
-	}
-	day -= firstOfMarch(year)
-	sinceMarch := (5*day + 2) / 153
-	return fmt.Sprintf("%04d-%02d-%02d", year+sinceMarch/10, (sinceMarch+2)%12+1, day-daysBeforeMonth(sinceMarch)+1)
-}

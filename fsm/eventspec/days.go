@@ -58,34 +58,6 @@ func (s *Spec) DayEnds() (ends holdfast.DayEnds) {
 	return append(ends, s.EndMs())
 }
 
-// DaysAfterPostponement returns the days, moved by as many calendar days as the event's start. They keep their hours,
-// but a first day that starts with the event still does.
-func (s *Spec) DaysAfterPostponement(starts LocalTime) []Day {
-	shiftMs := starts.UnixMs - s.Details.Starts.UnixMs
-	days := (shiftMs + int64(cmp.Compare(shiftMs, 0))*dayMs/2) / dayMs
-	offsetChangeMs := int64(0)
-	oldDay, oldMs, hadLocal := s.Details.Starts.wallClock()
-	newDay, newMs, hasLocal := starts.wallClock()
-	if hadLocal && hasLocal {
-		days = newDay - oldDay
-		offsetChangeMs = shiftMs - (days*dayMs + newMs - oldMs)
-	}
-	move := func(t *LocalTime) {
-		t.UnixMs += days*dayMs + offsetChangeMs
-		if day, _, ok := t.wallClock(); ok {
-			t.Local = formatDate(day+days) + t.Local[dateBytes:]
-		}
-	}
-	return edited(s.Days, func(day *Day) {
-		startsWithEvent := day.Starts.UnixMs == s.Details.Starts.UnixMs
-		move(&day.Starts)
-		move(&day.Ends)
-		if startsWithEvent && starts.UnixMs < day.Ends.UnixMs {
-			day.Starts = starts
-		}
-	})
-}
-
 // DaysOf returns the days on each of which a tier enters once, for an event with this many days. It is empty if the tier
 // enters once in all.
 func (t Tier) DaysOf(days int) holdfast.DaySet {

@@ -28,16 +28,6 @@ func TestALongEventHasANewDayEveryMorning(t *testing.T) {
 	}
 }
 
-func TestAPostponedDayKeepsItsEnd(t *testing.T) {
-	day := Day{Name: "First", Starts: inBerlin("2027-07-02 14:00", 2), Ends: inBerlin("2027-07-03 04:00", 2)}
-	s := Spec{Details: Details{Starts: day.Starts}, Days: []Day{day}}
-	got := s.DaysAfterPostponement(inBerlin("2027-12-03 15:00", 1))
-	want := Day{Name: "First", Starts: inBerlin("2027-12-03 15:00", 1), Ends: inBerlin("2027-12-04 04:00", 1)}
-	if got[0] != want || s.Days[0] != day {
-		t.Errorf("the day is %+v, and was %+v", got[0], s.Days[0])
-	}
-}
-
 func TestAPassIsAsScarceAsItsFullestDay(t *testing.T) {
 	s := Spec{Days: []Day{{Capacity: 5}, {Capacity: 3}}, Tiers: []Tier{{}, {Days: 0b01}, {Days: 0b10}, {Extra: true, Days: 0b11}}}
 	limits := s.DayLimits()
@@ -62,8 +52,8 @@ func TestCalendarDaysAgreeWithPackageTime(t *testing.T) {
 	for n := range 160_000 {
 		at := start.AddDate(0, 0, n)
 		day, ms, ok := LocalTime{Local: at.Format(time.DateTime)}.wallClock()
-		if !ok || day != first+int64(n) || ms != start.UnixMilli() || formatDate(day) != at.Format(time.DateOnly) {
-			t.Fatalf("%v is day %d, %s, at %d ms", at, day-first, formatDate(day), ms)
+		if !ok || day != first+int64(n) || ms != start.UnixMilli() {
+			t.Fatalf("%v is day %d, at %d ms", at, day-first, ms)
 		}
 	}
 }

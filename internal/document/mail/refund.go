@@ -20,11 +20,13 @@ func (v *messageView) addRefund(data *messageData) {
 		}
 	}
 	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }
-	if amount.AmountMinor > 0 {
+	if amount.AmountMinor > 0 && data.PaidExternally {
+		add(tr.Text("The organizer has paid {amount} back to you.", "amount", tr.Money(amount)))
+	} else if amount.AmountMinor > 0 {
 		add(tr.Text("We have refunded {amount}. It can take a few days until your bank shows the refund.",
 			"amount", tr.Money(amount)))
 	}
-	if latestRefundKeptMoney(data.Entries) && len(data.about) > 0 {
+	if latestRefundKeptMoney(data.Entries) && len(data.about) > 0 && !data.InvoiceOpen {
 		add(tr.Text("A part of what you paid is not refunded: fees, or what a returned seat has sold for less."))
 	}
 	if data.InvoiceOpen {

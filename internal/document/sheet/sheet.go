@@ -131,10 +131,17 @@ var looksLikeNumber = regexp.MustCompile(`(?i)^([ (.$€£]*\d[-+\d .,:/%e)]*( [
 
 const month = `(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]{0,6}`
 
+// formulaAfterSeparator finds where a formula would begin in a spreadsheet that expects another separator than the comma, as
+// with German settings. It does not see our quotes either.
+var formulaAfterSeparator = regexp.MustCompile(`([;\t\r\n][ "]*)([=+\-@])`)
+
 // escapeCSVText escapes a CSV cell so that spreadsheets treat it as text. Quotes alone do not stop a spreadsheet from
 // converting it.
 func escapeCSVText(text string) string {
 	const digitsShown = 11 // spreadsheets show longer numbers in scientific notation
+	if strings.ContainsAny(text, ";\t\r\n") {
+		text = formulaAfterSeparator.ReplaceAllString(text, "$1'$2")
+	}
 	switch trimmed := strings.TrimLeft(text, " "); {
 	case trimmed == "":
 	// The text would be run as a formula. A leading apostrophe prevents that (see OWASP, "CSV Injection").

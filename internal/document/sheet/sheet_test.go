@@ -67,6 +67,11 @@ func TestTextFormats(t *testing.T) {
 `)
 }
 
+// A spreadsheet with German settings splits a line at semicolons.
+func TestTextAfterAnotherSeparatorIsNoFormula(t *testing.T) {
+	same(t, written(t, CSV, tableOf("name", []any{"Ann;=1+1"}, []any{"Ann; Bob"})).String(), "\ufeffname\nAnn;'=1+1\nAnn; Bob\n")
+}
+
 func TestLongTablesContinueOnAnotherWorksheet(t *testing.T) {
 	defer func(n int) { rowsPerSheet = n }(rowsPerSheet)
 	rowsPerSheet = 2

@@ -6,7 +6,11 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 const dunes = "/dashboard/events/dunes"
@@ -108,4 +112,41 @@ func TestAPostponedFestivalCanBeCopied(t *testing.T) {
 	if got := b.named("next").Spec.Days[2]; got.Ends.Local != "2042-07-07 04:00" {
 		t.Errorf("the last day of the copy: %+v", got)
 	}
+}
+
+// In Berlin, 02:00 comes twice on 27 October 2041, and not at all on 30 March 2042.
+func TestAFestivalKeepsItsHoursWhenTheClocksChange(t *testing.T) {
+	b := newFestival(t)
+	b.form(dunes+"/edit/details").send("venue.time_zone", "Europe/Berlin", "days[Saturday].ends", "2041-07-07T02:00").confirm()
+	b.sellAtFestival("Festival pass")
+	wantSunday := func(name, starts, ends string) {
+		t.Helper()
+		spec := b.named(name).Spec
+		onTheClock := func(at eventspec.LocalTime) string { return timezone.In(at.UnixMs, "Europe/Berlin").Format("02 15:04") }
+		if day := spec.Days[2]; onTheClock(day.Starts) != starts || onTheClock(day.Ends) != ends || spec.Details.Ends != day.Ends {
+			t.Errorf("the last day of %s is from %s to %s", name, onTheClock(day.Starts), onTheClock(day.Ends))
+		}
+	}
+	wantSunday("dunes", "07 14:00", "08 04:00")
+	key := b.post(dunes+"/date/postpone", "starts", "2041-10-25T14:00").find(`name="key" value="([^"]+)"`)
+	b.post(dunes+"/date/postpone", "starts", "2041-10-25T14:00", "key", key).want(200, "its new date")
+	wantSunday("dunes", "27 14:00", "28 04:00")
+	b.form(dunes+"/edit/details").send("title", "Autumn Dunes").confirm()
+	wantSunday("dunes", "27 14:00", "28 04:00")
+
+	b.post(dunes+"/edit/copy", "title", "Dunes", "name", "spring", "starts", "2042-03-28T14:00").want(200, "This is the copy")
+	wantSunday("spring", "30 14:00", "31 04:00")
+}
+
+func TestAGuestOfYesterdayIsNotShownAsScannedOut(t *testing.T) {
+	b := newFestival(t)
+	order := b.sellAtFestival("Festival pass")
+	scanOn := func(day int, ticket holdfast.TicketNumber) {
+		b.cluster.SetWall(time.Date(2041, 7, day, 18, 0, 0, 0, time.UTC))
+		b.must(conn.Of(b.client).Send(t.Context(), b.named("dunes").EventRef, &command.Scan{Scan: holdfast.ScanID{byte(day)},
+			Door: "Main gate", Ticket: holdfast.TicketRef{Order: order.Code, Number: ticket}}))
+	}
+	scanOn(5, 1)
+	scanOn(6, 2) // there is no such ticket, but the shard learns the time
+	b.get(dunes+"/orders/"+order.ID.String()).want(200, "Last scan: Main gate").lacks("Out: ")
 }

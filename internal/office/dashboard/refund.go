@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"net/url"
+	"strconv"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -24,6 +25,8 @@ func (req *request) refundRequest(id holdfast.OrderID) (refund organizer.RefundR
 		ManualReference: strings.TrimSpace(req.PostFormValue("reference")),
 		By:              req.PostFormValue("by"),
 		EvenIfUsed:      req.PostFormValue("used") != "",
+		ExpectedMinor:   req.shownMinor("expected"),
+		ExpectedPaidOut: req.PostFormValue("paid_out"),
 	}
 	if req.PostFormValue("fees") != "" {
 		refund.Reason = holdfast.RefundOrganizer.String()
@@ -43,6 +46,15 @@ func (req *request) refundRequest(id holdfast.OrderID) (refund organizer.RefundR
 		err = apierror.Invalid("ticket", "choose at least one ticket; nothing was changed")
 	}
 	return refund, err
+}
+
+// shownMinor returns the amount that a form's page has shown, from a hidden field, or nil.
+func (req *request) shownMinor(field string) *int64 {
+	minor, err := strconv.ParseInt(req.PostFormValue(field), 10, 64)
+	if err != nil {
+		return nil
+	}
+	return &minor
 }
 
 func (d *Dashboard) previewRefund(req *request) error {

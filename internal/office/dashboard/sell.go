@@ -530,5 +530,6 @@ func settleInvoice(req *request, id holdfast.OrderID) (message string, err error
 			organizer.InvoiceCancellation{OrderAction: req.orderAction(id), EvenIfUsed: req.PostFormValue("used") != ""})
 	}
 	return "Recorded: the invoice is paid.", call(req, organizer.MarkInvoicePaid,
-		organizer.InvoicePayment{OrderAction: req.orderAction(id), By: req.PostFormValue("by")})
+		organizer.InvoicePayment{OrderAction: req.orderAction(id), By: req.PostFormValue("by"),
+			ExpectedMinor: req.shownMinor("due")})
 }

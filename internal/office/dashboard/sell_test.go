@@ -9,6 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 const holdField = `name="hold" value="([^"]+)"`
@@ -204,4 +206,38 @@ func TestAnExpiredBasketDoesNotSayThatNothingWasCharged(t *testing.T) {
 	hold := b.post(gala+"/sell", "seat", "0").want(200, "Held until").find(holdField)
 	s.cluster.Advance(time.Hour)
 	b.post(gala+"/sell/complete", "hold", hold, "by", "card", "total", "2500").want(410, "give it back").lacks("charged")
+}
+
+// Two colleagues have the same order open.
+func TestAConfirmationBooksOnlyTheMoneyThatItsPageShowed(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	b := s.as(holdfast.RoleBoxOffice)
+	hold := b.post(gala+"/sell", "seat", "0").find(holdField)
+	b.post(gala+"/sell", "hold", hold, "seat", "1").want(200, `id="total">€50.00`)
+	order := gala + "/orders/" + b.post(gala+"/sell/complete", "hold", hold, "by", "invoice", "total", "5000").
+		find(`/orders/(ord_\w+)/tickets.pdf`)
+
+	b.get(order).want(200, `name="due" value="5000"`)
+	b.post(order+"/refund", "amount", "10").want(200)
+	b.post(order+"/invoice", "due", "5000").want(200, "nothing was recorded", "€40.00 is not paid yet")
+
+	b.post(order+"/refund/preview", "ticket", "1").
+		want(200, "No money goes back", `name="expected" value="2500"`, `name="paid_out" value=""`)
+	b.post(order+"/invoice", "due", "4000", "by", "cash").want(200, "the invoice is paid")
+	b.post(order+"/refund", "ticket", "1", "expected", "2500", "paid_out", "").want(200, "nothing was refunded")
+	b.post(order+"/refund", "ticket", "1", "expected", "2400", "paid_out", "cash").want(200, "nothing was refunded")
+	b.post(order+"/refund", "ticket", "1", "expected", "2500", "paid_out", "cash").want(200, "The refund is recorded")
+}
+
+func TestARefundSaysThatTheWaitlistGetsTheSeats(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, func(spec *eventspec.Spec) { spec.Sections[0].Rows = []eventspec.Row{{Label: "A", First: 1, Seats: 1}} })
+	preview := gala + "/orders/" + s.sell(0).String() + "/refund/preview"
+	b := s.as(holdfast.RoleBoxOffice)
+	b.post(preview, "ticket", "1", "resell", "on").want(200).lacks("waitlist")
+	s.must(conn.Of(s.client).Send(t.Context(), s.event, &command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{1}},
+		WithoutEntry: true, Count: 1, Section: holdfast.AnySection, Tier: holdfast.AnyTier,
+		Offer: holdfast.NewOfferID(s.event.ID, time.Now(), [6]byte{1}), Person: []byte("ann")}))
+	b.post(preview, "ticket", "1", "resell", "on").want(200, "People are on the waitlist")
 }

@@ -45,9 +45,8 @@ func init() {
 		if err != nil {
 			return organizer.Announcement{}, err
 		}
-		zone := c.Event.Spec.TimeZone.Name
-		change := describeDate(to, zone)
-		days := c.Event.Spec.DaysAfterPostponement(localTime(to.Starts, zone))
+		change := describeDate(to, c.Event.Spec.TimeZone.Name)
+		days := daysFrom(&c.Event.Spec, to.Starts)
 		for _, day := range days {
 			change += fmt.Sprintf(" “%s” starts on %s.", day.Name, eventinfo.Date(day.Starts.UnixMs, &c.Event.Spec, locale.English))
 		}

@@ -34,7 +34,11 @@ func init() {
 		if err != nil {
 			return err
 		}
-		return c.send(&command.MarkInvoicePaid{Order: o.ID, Way: way})
+		cmd := &command.MarkInvoicePaid{Order: o.ID, Way: way}
+		if in.ExpectedMinor != nil {
+			cmd.ExpectedMinor = *in.ExpectedMinor
+		}
+		return explainUnexpected(c.send(cmd), "another amount is due now: look at the order again; nothing was recorded")
 	}, showOrder)
 	handleChange(organizer.CancelInvoice, func(c *Call, in *organizer.InvoiceCancellation) error {
 		o, err := c.Order(in.Order)

@@ -139,7 +139,7 @@ func copyOf(original *eventspec.Spec, opening time.Time, in *organizer.ShowCopy,
 		s.Details.Doors = file.Dates[0].Doors
 		s.Details.Starts = file.Dates[0].Starts
 		s.Details.Ends = file.Dates[0].Ends
-		s.Days = original.DaysAfterPostponement(s.Details.Starts)
+		s.Days = daysFrom(original, starts[0])
 		if endsWithItsLastDay(original) {
 			s.Details.Ends = s.Days[len(s.Days)-1].Ends
 		}
@@ -178,14 +178,12 @@ func parseStarts(texts []string, zone string, now time.Time) (starts []time.Time
 // moveSale moves the times of a sale from one start to another. Those on earlier days keep their time of day, such as a
 // presale at 10:00. The others keep their distance from the start, such as a phase that closes an hour before it.
 func moveSale(s *eventspec.Spec, from, to time.Time) {
-	const day = 24 * time.Hour
 	zone := s.TimeZone.Name
-	dayOf := func(t time.Time) time.Time { return onTheWall(t).Truncate(day) }
-	days := int(dayOf(to).Sub(dayOf(from)) / day)
+	days := daysBetween(from, to)
 	for _, field := range saleTimes(s) {
 		old := timezone.In(*field.UnixMs, zone)
 		moved := old.AddDate(0, 0, days)
-		if !dayOf(old).Before(dayOf(from)) {
+		if daysBetween(from, old) >= 0 {
 			moved = shifted(localTime(old, zone), localTime(from, zone), to, zone)
 		}
 		local := localTime(moved, zone)
@@ -339,7 +337,7 @@ func weeksAfter(s *eventspec.Spec, in *organizer.Repetition, now time.Time) (sta
 		if err != nil {
 			return nil, apierror.Invalid(field, "%q is not a day like 2027-06-30", in.Until)
 		}
-		weeks = int(last.Sub(onTheWall(first).Truncate(24*time.Hour)) / (7 * 24 * time.Hour))
+		weeks = daysBetween(first, last) / 7
 	}
 	if weeks < 1 || weeks >= eventspec.DatesMax {
 		return nil, apierror.Invalid(field, "it must be 1 to %d weeks after %s; nothing was changed",

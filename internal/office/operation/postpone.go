@@ -3,6 +3,7 @@ package operation
 // This file reads the new date of a postponed event.
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -25,7 +26,11 @@ type newDate struct {
 // command returns the command that postpones e.
 func (to newDate) command(e *view.Event, confirm bool) *command.PostponeEvent {
 	zone := e.Spec.TimeZone.Name
-	return &command.PostponeEvent{ExpectedVersion: e.Version, Confirm: confirm,
+	var days []command.DayTimes
+	for _, day := range daysFrom(&e.Spec, to.Starts) {
+		days = append(days, command.DayTimes{Starts: day.Starts, Ends: day.Ends})
+	}
+	return &command.PostponeEvent{ExpectedVersion: e.Version, Confirm: confirm, Days: days,
 		Doors: localTime(to.Doors, zone), Starts: localTime(to.Starts, zone), Ends: localTime(to.Ends, zone),
 		RefundUntilMs: holdfast.WallMs(to.RefundUntil)}
 }
@@ -58,7 +63,7 @@ func parseNewDate(n organizer.Postponement, spec *eventspec.Spec, now time.Time)
 	to.Doors = shifted(old.Doors, old.Starts, starts, zone)
 	to.Ends = shifted(old.Ends, old.Starts, starts, zone)
 	if endsWithItsLastDay(spec) {
-		days := spec.DaysAfterPostponement(localTime(to.Starts, zone))
+		days := daysFrom(spec, to.Starts)
 		to.Ends = timezone.In(days[len(days)-1].Ends.UnixMs, zone)
 	}
 	if n.RefundUntil == organizer.NoReturns {
@@ -78,6 +83,34 @@ func parseNewDate(n organizer.Postponement, spec *eventspec.Spec, now time.Time)
 		}
 	}
 	return to, nil
+}
+
+// daysFrom returns a festival's days, moved by as many calendar days as its start. They keep their hours on the venue's
+// clock, but a first day that starts with the event still does.
+func daysFrom(s *eventspec.Spec, starts time.Time) []eventspec.Day {
+	zone := s.TimeZone.Name
+	shift := daysBetween(timezone.In(s.Details.Starts.UnixMs, zone), timezone.In(starts.UnixMilli(), zone))
+	move := func(t eventspec.LocalTime) eventspec.LocalTime {
+		if shift == 0 {
+			return t
+		}
+		return localTime(timezone.In(t.UnixMs, zone).AddDate(0, 0, shift), zone)
+	}
+	days := slices.Clone(s.Days)
+	for i, day := range s.Days {
+		days[i].Starts = move(day.Starts)
+		days[i].Ends = move(day.Ends)
+		if day.Starts.UnixMs == s.Details.Starts.UnixMs && starts.UnixMilli() < days[i].Ends.UnixMs {
+			days[i].Starts = localTime(starts, zone)
+		}
+	}
+	return days
+}
+
+// daysBetween counts the calendar days from one time to another, each in its own zone.
+func daysBetween(from, to time.Time) int {
+	const day = 24 * time.Hour
+	return int(onTheWall(to).Truncate(day).Sub(onTheWall(from).Truncate(day)) / day)
 }
 
 func endsWithItsLastDay(s *eventspec.Spec) bool {

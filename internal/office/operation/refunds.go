@@ -24,7 +24,11 @@ func init() {
 		if err := c.checkOwed(in); err != nil {
 			return err
 		}
-		return explainUsed(c.send(refund))
+		err = explainUsed(c.send(refund))
+		if refund.ExpectedMinor != 0 {
+			return explainUnexpected(err, "the order has changed since the preview: look at it again; nothing was refunded")
+		}
+		return err
 	}, showOrder)
 }
 
@@ -37,6 +41,14 @@ func (c *Call) checkOwed(in *organizer.RefundRequest) error {
 	o, err := c.Order(in.Order)
 	if err == nil && len(o.FailedRefunds) > 0 {
 		return apierror.Invalid("owed", "this order's refund has failed: record that one as returned by hand; nothing was recorded")
+	}
+	return err
+}
+
+// explainUnexpected gives a reason to the refusal of a command whose expected amount is no longer right.
+func explainUnexpected(err error, reason string) error {
+	if refusal, ok := errors.AsType[*holdfast.Refusal](err); ok && refusal.Outcome == holdfast.AmountMismatch {
+		refusal.Reason = reason
 	}
 	return err
 }
@@ -65,6 +77,12 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (*command.Refund, error) {
 		EvenIfUsed: in.EvenIfUsed}
 	if cmd.Way, err = holdfast.ParsePaymentWay(in.By); err != nil {
 		return nil, err
+	}
+	if in.ExpectedMinor != nil {
+		cmd.ExpectedMinor = *in.ExpectedMinor
+	}
+	if cmd.ExpectedPaidOut, err = holdfast.ParsePaymentWay(in.ExpectedPaidOut); err != nil {
+		return nil, apierror.Invalid("expected_paid_out", "it is cash, card or transfer")
 	}
 	cmd.NoTickets = !in.All && !named
 	cmd.ReturnSeats = !cmd.NoTickets && !in.KeepSeats

@@ -56,6 +56,8 @@ type MarkInvoicePaid struct {
 	Header `cbor:"-"`
 	Order  holdfast.OrderID    `cbor:"1,keyasint,omitzero"`
 	Way    holdfast.PaymentWay `cbor:"2,keyasint,omitzero" audit:"by"` // 0 means holdfast.ByTransfer
+	// ExpectedMinor, unless it is 0, is what has arrived. If another amount is due, the outcome is holdfast.AmountMismatch.
+	ExpectedMinor int64 `cbor:"3,keyasint,omitzero"`
 }
 
 func (c *MarkInvoicePaid) Validate() error { return validWay(c.Way) }

@@ -2,6 +2,7 @@ package command
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -88,9 +89,35 @@ type PostponeEvent struct {
 	RefundUntilMs int64  `cbor:"5,keyasint,omitzero"`
 	Confirm       bool   `cbor:"6,keyasint,omitzero"` // needed if the event has orders
 	Text          string `cbor:"7,keyasint,omitzero"` // the organizer's own words in the mail; may be empty
+	// Days has the new start and end of each day of a festival. The sender works them out, because that needs the rules of
+	// the time zone.
+	Days []DayTimes `cbor:"8,keyasint,omitempty"`
+}
+
+// DayTimes are the times of one day of a festival.
+type DayTimes struct {
+	Starts eventspec.LocalTime `cbor:"1,keyasint,omitzero"`
+	Ends   eventspec.LocalTime `cbor:"2,keyasint,omitzero"`
+}
+
+// ApplyTo returns a copy of an event's days with the command's times. If it has times for another number of days, they keep theirs.
+func (c *PostponeEvent) ApplyTo(days []eventspec.Day) []eventspec.Day {
+	days = slices.Clone(days)
+	if len(c.Days) == len(days) {
+		for i, times := range c.Days {
+			days[i].Starts = times.Starts
+			days[i].Ends = times.Ends
+		}
+	}
+	return days
 }
 
 func (c *PostponeEvent) Validate() error {
+	for _, day := range c.Days {
+		if err := cmp.Or(day.Starts.Validate("days"), day.Ends.Validate("days")); err != nil {
+			return err
+		}
+	}
 	if !c.Starts.IsSet() {
 		return malformed("starts", "the new start is required")
 	}

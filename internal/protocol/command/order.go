@@ -35,6 +35,10 @@ type Refund struct {
 	// Way says how the sender has paid the money out. It makes the refund a manual one; 0 means the way
 	// in which staff have taken the money, or else a transfer.
 	Way holdfast.PaymentWay `cbor:"9,keyasint,omitzero" audit:"by"`
+	// Unless ExpectedMinor is 0, these are the amount and the PaidOut of a preview. If the refund would now have others,
+	// the outcome is holdfast.AmountMismatch.
+	ExpectedMinor   int64               `cbor:"10,keyasint,omitzero"`
+	ExpectedPaidOut holdfast.PaymentWay `cbor:"11,keyasint,omitzero"`
 }
 
 func (c *Refund) Validate() error {

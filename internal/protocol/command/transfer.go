@@ -82,3 +82,15 @@ func (c *WithdrawReturn) Validate() error { return validTicket(c.Ticket) }
 func validTicket(number holdfast.TicketNumber) error {
 	return inRange("ticket", number, 1, holdfast.UnitsPerHoldMax)
 }
+
+// A repeated request has a new id for the offer, and a newly encrypted address. It finds the ticket's version and its open
+// offer as they are then.
+
+func (c *OfferTicket) clearRandomFields() {
+	c.Version = 0
+	c.Transfer = holdfast.TransferID{}
+	c.Person = nil
+}
+
+func (c *WithdrawOffer) clearRandomFields() { c.Transfer = holdfast.TransferID{} }
+func (c *ReturnTicket) clearRandomFields()  { c.Version = 0 }

@@ -27,6 +27,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 	"strings"
 	"time"
 
@@ -160,8 +161,25 @@ func parseManifest(name string, content []byte) (m Manifest, err error) {
 	return m, nil
 }
 
+// checkOneHistory returns an error if the cluster ran on beside a copy of itself that was restored, at the time of the latest
+// backup. Only the operator knows which of the two has made the real sales.
+func (l Listing) checkOneHistory(latest *Manifest) error {
+	for _, other := range slices.Backward(l.Backups) {
+		isOtherHistory := other.Cluster == latest.Cluster && other.RestoreEpoch != latest.RestoreEpoch
+		if isOtherHistory && (other.RestoreEpoch > latest.RestoreEpoch || other.Until.After(latest.Time)) {
+			before, after := latest.Name, other.Name
+			if latest.RestoreEpoch > other.RestoreEpoch {
+				before, after = after, before
+			}
+			return invalid("location", "two copies of this cluster have written backups at the same time: %s is of one that "+
+				"was restored, and %s of the one that ran before. Name the backup that you mean", after, before)
+		}
+	}
+	return nil
+}
+
 // Find returns the backup with the given name. If name is empty, it returns the newest backup that covers the time `at`
-// or, if `at` is zero, the one that reaches furthest.
+// or, if `at` is zero, the one that reaches furthest, unless the cluster has two histories.
 func (l Listing) Find(name string, at time.Time) (Manifest, error) {
 	if err := l.Unreadable[name]; err != nil {
 		return Manifest{}, err
@@ -176,7 +194,9 @@ func (l Listing) Find(name string, at time.Time) (Manifest, error) {
 			found = m
 		}
 	}
-	if found != nil {
+	if found != nil && name == "" && at.IsZero() {
+		return *found, l.checkOneHistory(found)
+	} else if found != nil {
 		return *found, nil
 	}
 	// The oldest backup may begin long before its Since: a replay finds out.

@@ -218,3 +218,26 @@ func TestAMomentThatNoBackupHasIsRefusedWithTheLastOneBefore(t *testing.T) {
 		}
 	}
 }
+
+// The machine that was taken for dead has come back, and has written backups beside those of its successor.
+func TestARestoreDoesNotChooseBetweenTwoHistories(t *testing.T) {
+	at := func(hour int) time.Time { return time.Date(2030, 1, 1, hour, 0, 0, 0, time.UTC) }
+	all := backup.Listing{Backups: []backup.Manifest{
+		{Name: "first", Since: at(1), Time: at(1), Until: at(2)},
+		{Name: "restored", RestoreEpoch: 7, Since: at(3), Time: at(3), Until: at(5)},
+	}}
+	if m, err := all.Find("", time.Time{}); m.Name != "restored" {
+		t.Errorf("with one history: %q, %v", m.Name, err)
+	}
+	all.Backups = append(all.Backups, backup.Manifest{Name: "revenant", Since: at(4), Time: at(4), Until: at(6)})
+	if m, err := all.Find("", time.Time{}); err == nil || !strings.Contains(err.Error(), "restored") {
+		t.Errorf("with two: %q, %v", m.Name, err)
+	}
+	if _, err := all.Find("restored", time.Time{}); err != nil {
+		t.Errorf("by its name: %v", err)
+	}
+	all.Backups = append(all.Backups, backup.Manifest{Name: "later", RestoreEpoch: 7, Since: at(8), Time: at(8), Until: at(9)})
+	if m, err := all.Find("", time.Time{}); m.Name != "later" {
+		t.Errorf("after the old machine is gone: %q, %v", m.Name, err)
+	}
+}

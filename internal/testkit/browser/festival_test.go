@@ -111,6 +111,12 @@ func TestAFestivalFromTheEditorToItsThirdDay(t *testing.T) {
 	scan("Main gate", dayTicket, "Not for today", "bad")
 	gate.check("festival-wrong-day")
 	screens = append(screens, gate.picture("body"))
+	gate.find("Ada")
+	gate.eval("let the camper in", `void [...document.querySelectorAll('#guests li')].find(li => /camping/i.test(li.textContent)).
+		querySelector('button').click()`)
+	gate.says("Voucher, not a ticket", "warn")
+	gate.open(doorPages + "/scanner")
+	gate.untilText("the scanner is online", "#inside", "inside")
 	scan("Camp site", pass, "Not for this door", "warn")
 	scan("Camp site", camping, "Welcome", "good")
 	comeBack(12) // two in the morning

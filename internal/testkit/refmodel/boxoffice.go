@@ -115,6 +115,9 @@ func (m *model) openInvoice(e *modelEvent, id holdfast.OrderID) (*modelHold, hol
 
 func (m *model) markInvoicePaid(e *modelEvent, c *command.MarkInvoicePaid) holdfast.Outcome {
 	h, outcome := m.openInvoice(e, c.Order)
+	if outcome == holdfast.OK && c.ExpectedMinor != 0 && c.ExpectedMinor != h.order.invoiceDue() {
+		return holdfast.AmountMismatch
+	}
 	if outcome == holdfast.OK {
 		m.book(h.order, holdfast.LedgerInvoicePaid, h.order.invoiceDue())
 		h.order.onCredit = false

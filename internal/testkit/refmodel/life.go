@@ -104,7 +104,7 @@ func (m *model) postponeEvent(e *modelEvent, c *command.PostponeEvent) holdfast.
 	next.Details.Doors = c.Doors
 	next.Details.Starts = c.Starts
 	next.Details.Ends = c.Ends
-	next.Days = e.spec.DaysAfterPostponement(c.Starts)
+	next.Days = c.ApplyTo(e.spec.Days)
 	sameStart := c.Starts == old.Starts
 	sameDeadline := until == e.spec.Postponed.RefundUntilMs
 	times := filter([]int64{c.Doors.UnixMs, c.Starts.UnixMs, c.Ends.UnixMs}, func(ms int64) bool { return ms != 0 })

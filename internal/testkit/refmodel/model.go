@@ -231,13 +231,22 @@ func contentsOf(c command.Command) (encoded string, specVersion uint32) {
 	return string(command.Encode(c)), specVersion
 }
 
-// requestOf returns what a request with the same idempotency key must repeat.
+// requestOf returns what a repeated request must have in common with the first. It has new ids for what it creates, its address
+// is encrypted anew, and it finds the ticket as it is then.
 func requestOf(c command.Command) string {
-	if join, ok := c.(*command.JoinWaitlist); ok {
-		again := *join // a repeated request has a new id for the offer, and its address is encrypted anew
+	c = withID(c, c.Head().ID)
+	switch again := c.(type) {
+	case *command.JoinWaitlist:
 		again.Offer = holdfast.HoldID{}
-		again.Person = make([]byte, min(len(join.Person), 1))
-		c = &again
+		again.Person = make([]byte, min(len(again.Person), 1))
+	case *command.OfferTicket:
+		again.Version = 0
+		again.Transfer = holdfast.TransferID{}
+		again.Person = nil
+	case *command.WithdrawOffer:
+		again.Transfer = holdfast.TransferID{}
+	case *command.ReturnTicket:
+		again.Version = 0
 	}
 	encoded, _ := contentsOf(c)
 	return encoded

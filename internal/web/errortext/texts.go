@@ -228,7 +228,7 @@ var texts = map[string]string{
 			"Enter your access code, or come back when the general sale opens."),
 	"code_invalid":        locale.Message("This access code is not valid here now."),
 	"code_used_up":        locale.Message("This access code was used already."),
-	"waitlist_not_needed": locale.Message("Matching seats are free. Wait for your turn in the queue."),
+	"waitlist_not_needed": locale.Message("Such tickets are still on sale, so you are not on the waitlist."),
 	"waitlist_full":       locale.Message("The waitlist is full. You were not added."),
 	"ballot_only":         locale.Message("These tickets are given out by ballot, so you cannot choose seats now."),
 	"ballot_not_open":     locale.Message("The ballot takes no entries at the moment. Nothing was changed."),

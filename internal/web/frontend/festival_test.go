@@ -200,6 +200,11 @@ func TestSoldOutKindsStayInTheListAndLeadToTheWaitlist(t *testing.T) {
 	b := newBrowser(t)
 	b.get(s, "/e/dunes/seats").wantText(`id="tickets-0">Sold out`, `href="/e/dunes/waitlist?count=1&amp;section=0"`)
 	b.get(s, "/e/dunes/waitlist?count=1&section=0").wantText(`<option value="0" selected>Pass`)
+
+	// A kind of ticket is chosen once, and the form begins with one that is sold out.
+	b.get(s, "/e/dunes/waitlist").wantText(`<option value="0" selected>Pass`).wantNoText(`name="tier"`, ">Any<")
+	mixed := shop.JoinWaitlistRequest{Count: 1, Tier: new(saturdays), Section: new(passes), Mail: "bob@example.org"}
+	b.api(s, "POST", "/api/v1/events/dunes/waitlist", mixed).want(http.StatusBadRequest)
 }
 
 func TestAnAllocationAddsNoPlacesToTheDays(t *testing.T) {
@@ -211,4 +216,15 @@ func TestAnAllocationAddsNoPlacesToTheDays(t *testing.T) {
 	if e.Total.Free != 8 || e.Tiers[passes].Free != 3 {
 		t.Errorf("%d places are free, and %d passes; want 8 and 3", e.Total.Free, e.Tiers[passes].Free)
 	}
+}
+
+func TestAnExtraNamesItsDaysBeforeThePayment(t *testing.T) {
+	spec := festivalSpec()
+	spec.AddExtra("Camping", 0, 5, 1)
+	spec.Tiers[len(spec.Tiers)-1].Days = 0b01
+	s := newTestCluster(t, spec).serve()
+	b := newBrowser(t)
+	b.get(s, "/e/dunes").wantText("Valid on: Friday")
+	b.hold(s, wishFor(seatwish.Kind{Section: saturdays, Count: 1}))
+	b.get(s, "/e/dunes/checkout").wantText("Valid on: Friday")
 }

@@ -377,14 +377,16 @@ paths:
       - {$ref: "#/components/parameters/verification"}
     post:
       operationId: postOffer
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
       summary: Offer a ticket to a friend
-      description: The friend gets a mail with the link that accepts it. A repeated request fails with 409 `transfer_pending`.
+      description: The friend gets a mail with the link that accepts it. While that offer is open, another fails with 409 `transfer_pending`.
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Offer"}}}}
       responses:
         "204": {description: Done}
         default: {$ref: "#/components/responses/Failure"}
     delete:
       operationId: deleteOffer
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
       summary: Withdraw a ticket's offer
       description: Once the friend has accepted, it fails with 409 or 410.
       responses:
@@ -398,6 +400,7 @@ paths:
       - {$ref: "#/components/parameters/verification"}
     post:
       operationId: postReturn
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
       summary: Return a ticket for resale
       description: Its seat goes on sale at once. The refund follows when the seat is sold again.
       responses:
@@ -405,6 +408,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     delete:
       operationId: deleteReturn
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
       summary: Take a returned ticket back
       description: While another buyer holds the seat, it fails with 409 `seat_taken`.
       responses:

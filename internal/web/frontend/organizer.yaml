@@ -2516,6 +2516,7 @@ components:
     InvoicePayment:
       properties:
         by: {type: string, description: 'cash, card or transfer, the default'}
+        expected_minor: {type: integer, description: The payment is refused with holdfast.AmountMismatch if another amount is due.}
       additionalProperties: false
       type: object
       description: InvoicePayment says how the money of an invoice has arrived.
@@ -3126,6 +3127,8 @@ components:
         manual_reference: {type: string, description: 'The reference of your own transfer or cash payment, without the buyer''s name. The provider then refunds nothing.'}
         owed: {type: boolean, description: 'With manual_reference: refund nothing new, but record that you have paid out what a cancellation or a return left you owing for an order that was not paid online. The order''s other tickets stay valid.'}
         command_id: {type: string, description: 'repeats the command of an unknown outcome, if it had no key'}
+        expected_minor: {type: integer, description: The Amount and the PaidOut of a preview. The refund is refused with holdfast.AmountMismatch if it would now have others.}
+        expected_paid_out: {type: string, description: 'with the expected amount: the way of paying out that the preview named, if any'}
       additionalProperties: false
       type: object
       description: RefundRequest has one of all, tickets and seats, or only an amount, or owed.

@@ -2,6 +2,7 @@ package frontend
 
 import (
 	"context"
+	"fmt"
 	"html"
 	"net/url"
 	"regexp"
@@ -377,4 +378,38 @@ func TestABuyerAsksForAnInvoice(t *testing.T) {
 	if download := b.get(w.s, below(link, "/receipts.pdf")).want(200); !slices.Equal(download.body, m.Invoice) {
 		t.Error("the mail and the page have different invoices")
 	}
+}
+
+func TestALateCopyOfAReturnOrAnOfferChangesNothing(t *testing.T) {
+	w := newHandoverShop(t)
+	send := func(method, change, key string, body any) {
+		t.Helper()
+		w.ann.api(w.s, method, apiOf(w.link, "/tickets/1/"+change), body, "Idempotency-Key", key).want(204)
+	}
+	state := func(what, want string) {
+		t.Helper()
+		o, err := w.s.g.client.GetOrder(t.Context(), w.s.g.event, w.order)
+		must(t, err)
+		_, offered := o.OpenOffer(1, w.s.g.clock.now())
+		if got := fmt.Sprint(o.Tickets[0].Status, " ", offered); got != want {
+			t.Errorf("after %s, the ticket's status and whether it is offered: %s, want %s", what, got, want)
+		}
+	}
+	send("POST", "return", "a", nil)
+	send("DELETE", "return", "b", nil)
+	send("POST", "return", "a", nil)
+	state("a late return", "valid false")
+	send("POST", "return", "c", nil)
+	send("DELETE", "return", "b", nil)
+	state("a late withdrawal of a return", "returned false")
+	send("DELETE", "return", "d", nil)
+
+	friend := orders.OfferRequest{Mail: "bob@example.org"}
+	send("POST", "offer", "e", friend)
+	send("DELETE", "offer", "f", nil)
+	send("POST", "offer", "e", friend)
+	state("a late offer", "valid false")
+	send("POST", "offer", "g", orders.OfferRequest{Mail: "eve@example.org"})
+	send("DELETE", "offer", "f", nil)
+	state("a late withdrawal of an offer", "valid true")
 }

@@ -114,6 +114,10 @@ func TestWaitlistAddressIsConfirmed(t *testing.T) {
 		confirm("other", box.link(1), "older than one hour")
 		confirm("evening", box.link(1), "waitlist. We email you when")
 		laptop.get(s, "/e/evening/waitlist").wantText("Leave the waitlist")
+		phone.get(s, "/e/evening/waitlist").wantText("Leave the waitlist").wantNoText(`name="mail"`)
+		phone.form(s, "/e/evening/waitlist", "/e/evening/waitlist", url.Values{"action": {"leave"}}).want(303)
+		laptop.get(s, "/e/evening/waitlist").wantNoText("Leave the waitlist")
+		confirm("evening", box.link(1), "Leave the waitlist")
 		buyer.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
 		var mailed []string
 		for effect, err := range g.client.Effects(t.Context(), g.event) {

@@ -22,7 +22,8 @@ type heldTicket struct {
 }
 
 func (t heldTicket) request(r *server.Request) client.TicketRequest {
-	return client.TicketRequest{Event: r.Event.Ref, Ticket: t.link.order.TicketID(t.Ticket), Version: t.Version}
+	return client.TicketRequest{Event: r.Event.Ref, Ticket: t.link.order.TicketID(t.Ticket), Version: t.Version,
+		IdempotencyKey: r.IdempotencyKey}
 }
 
 // holds reports whether the link is that of the ticket's holder.
@@ -81,7 +82,7 @@ func (s *Service) withdrawOffer(r *server.Request, t heldTicket) error {
 	if !open {
 		return nil
 	}
-	return s.cfg.Client.WithdrawOffer(r.Context(), r.Event.Ref, t.link.order.ID, offer.ID)
+	return s.cfg.Client.WithdrawOffer(r.Context(), t.request(r), offer.ID)
 }
 
 func (s *Service) returnTicket(r *server.Request, t heldTicket) error {
@@ -89,7 +90,7 @@ func (s *Service) returnTicket(r *server.Request, t heldTicket) error {
 }
 
 func (s *Service) withdrawReturn(r *server.Request, t heldTicket) error {
-	return s.cfg.Client.WithdrawReturn(r.Context(), r.Event.Ref, t.request(r).Ticket)
+	return s.cfg.Client.WithdrawReturn(r.Context(), t.request(r))
 }
 
 // acceptTicket gives an offered ticket to the friend, and returns the path of their page. That is empty if the friend

@@ -232,6 +232,7 @@ type Extra struct {
 	Field, Name string         // Field is the name of the form field for the quantity
 	Price       holdfast.Money // unit price including fees and tax
 	Count, Max  int            // current and maximum quantity in the hold
+	Days        string         // the days of a festival that it is for; may be empty
 }
 
 // QuestionGroup has the organizer's questions for one ticket, or for the whole order.

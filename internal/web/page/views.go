@@ -480,6 +480,7 @@ type TicketList struct {
 type WaitlistView struct {
 	Frame
 	HasWheelchairSpaces bool
+	IsTicketList        bool // the event has no numbered seats, so each section is a kind of ticket
 	Event               EventHead
 	Sale                Sale
 	// ReservedUntilMs is the Unix time in milliseconds by which all current holds will be sold or expired; 0 if

@@ -2,6 +2,7 @@ package person_test
 
 import (
 	"bytes"
+	"context"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -120,6 +121,23 @@ func TestErasureMakesCiphertextsUnreadable(t *testing.T) {
 	}
 	if _, err := v.Decrypt(ctx, event, holdfast.HoldID{8}, other); err != nil {
 		t.Errorf("the data of another hold was erased too: %v", err)
+	}
+}
+
+type oneCiphertext []byte
+
+func (c oneCiphertext) Person(context.Context, holdfast.EventRef, holdfast.HoldID) ([]byte, error) {
+	return c, nil
+}
+
+// A restore without the personal key brings back the ciphertexts, but not their keys.
+func TestABuyerWhoseKeyIsLostIsLikeAnErasedOne(t *testing.T) {
+	before, _, _ := vault(t)
+	blob, err := before.Encrypt(t.Context(), event, hold, anna)
+	must(t, err)
+	after, _, _ := vault(t)
+	if _, found, err := after.Lookup(t.Context(), oneCiphertext(blob), holdfast.EventRef{ID: event}, hold); found || err != nil {
+		t.Errorf("found: %t, %v", found, err)
 	}
 }
 

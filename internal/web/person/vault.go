@@ -212,7 +212,7 @@ type CiphertextReader interface {
 }
 
 // Lookup reads and decrypts the buyer of a hold or an order. found is false if the hold has no personal data, or it
-// was erased.
+// was erased, or its key was lost in a restore.
 func (v *Vault) Lookup(
 	ctx context.Context, from CiphertextReader, event holdfast.EventRef, hold holdfast.HoldID,
 ) (p Person, found bool, err error) {
@@ -224,7 +224,7 @@ func (v *Vault) Lookup(
 		event.ID = hold.Event()
 	}
 	p, err = v.Decrypt(ctx, event.ID, hold, blob)
-	if errors.Is(err, holdfast.ErrErased) {
+	if errors.Is(err, holdfast.ErrErased) || errors.Is(err, holdfast.NotFound) {
 		return Person{}, false, nil
 	}
 	return p, err == nil, err

@@ -249,6 +249,7 @@ func Extras(p *server.PageRequest, units []holdfast.SeatIndex) (all []page.Extra
 			Field: fmt.Sprint("extra-", section),
 			Name:  e.Spec.Tiers[tier].Name,
 			Price: e.FullPrice(tier, 0),
+			Days:  eventinfo.Days(&e.Spec, e.Spec.Tiers[tier].Days),
 		}
 		for _, unit := range units {
 			if e.Layout.Tier(unit) == tier {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -102,6 +103,10 @@ func (s *Service) addToWaitlist(r *server.Request, entry *queuehttp.Entry,
 	}
 	if tiers := r.Event.Spec().Tiers; int(want.Tier) < len(tiers) && tiers[want.Tier].Extra {
 		return response, apierror.Invalid("tier", "the waitlist is for tickets, not for extras")
+	}
+	if sections := r.Event.Spec().Sections; int(want.Section) < len(sections) && sections[want.Section].General() &&
+		want.Tier != holdfast.AnyTier && want.Tier != sections[want.Section].Tier.Index() {
+		return response, apierror.Invalid("tier", "the section has another price")
 	}
 	wish := waitlistWish{Key: entry.Token.Key[:], Token: entry.TokenText, Count: want.Count, Tier: want.Tier,
 		Section: want.Section, Wheelchair: body.Accessible}
@@ -245,7 +250,7 @@ func (s *Service) waitlistPage(p *server.PageRequest) error {
 	}
 	v := page.WaitlistView{Frame: p.Frame, Event: present.EventHead(p), Sale: present.CurrentSale(p),
 		Tiers: present.Tiers(p), Sections: present.Sections(p), PerHold: present.SeatsPerHold(p),
-		Request: seatRequest(p.Request), NeedsMail: s.canMailOffers(),
+		Request: seatRequest(p.Request), NeedsMail: s.canMailOffers(), IsTicketList: !p.View.Event.Spec.HasSeats(),
 		HasWheelchairSpaces: p.View.Event.Spec.Accessible.Allocation != holdfast.Public}
 	if p.View.Queue != nil {
 		v.Length = int(p.View.Queue.Waitlisted)
@@ -264,6 +269,16 @@ func (s *Service) waitlistPage(p *server.PageRequest) error {
 			}
 		}
 	}
+	if _, record, ok := s.confirmedEntry(p); ok && !v.Joined {
+		v.Joined = true
+		v.Ahead = int(record.WaitlistRank)
+		v.AheadKnown = true
+	}
+	if v.IsTicketList && v.Request.Section == holdfast.AnySection {
+		if at := slices.IndexFunc(v.Sections, func(s page.Section) bool { return s.Free == 0 }); at >= 0 {
+			v.Request.Section = v.Sections[at].Index
+		}
+	}
 	if v.Sale.Ballot != nil && v.Offer == nil {
 		return p.Forward("/ballot")
 	}
@@ -276,10 +291,15 @@ func (s *Service) waitlistForm(p *server.PageRequest) error {
 	}
 	var response WaitlistResponse
 	entry, err := s.waitlistPageVisitor(p)
+	leaves := p.PostFormValue("action") == "leave"
+	if key, _, ok := s.confirmedEntry(p); ok && leaves && key != entry.Token.Key {
+		entry = queuehttp.Entry{Token: queue.Token{Key: key}}
+		err = nil
+	}
 	if err != nil {
 		return p.RedirectError(err, "/queue") // the visitor must sign in first, which the queue page offers
 	}
-	if p.PostFormValue("action") == "leave" {
+	if leaves {
 		err = s.removeFromWaitlist(p.Request, &entry)
 	} else {
 		best := readBestSeatsForm(p.Request)

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/present"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 	"github.com/holdfast-db/holdfast/internal/web/signin"
@@ -89,7 +90,24 @@ func (s *Service) confirmWaitlistForm(p *server.PageRequest) error {
 		return p.RedirectError(err, "/waitlist")
 	}
 	s.cfg.Mailer.LinkOpened(p.Request, s.cfg.Secret.ContactHash(wish.Mail))
+	p.SetCookie(waitlistCookie(p.Request), s.cfg.Secret.Encrypt(waitlistCookiePurpose(p.Request), wish.Key), server.VisitorLife)
 	p.SetNotice(page.NoticeSuccess,
 		p.Locale.Text("You're on the waitlist. We email you when tickets are available for you."))
 	return p.Redirect("/waitlist")
+}
+
+func waitlistCookie(r *server.Request) string { return "hf_wait_" + r.Event.Ref.ID.String() }
+
+func waitlistCookiePurpose(r *server.Request) []byte { return []byte(waitlistCookie(r)) }
+
+// confirmedEntry returns the key and the record of the waitlist entry that this browser has confirmed, while it is on the list.
+// The browser may only see it and remove it, because another one may have asked for it.
+func (s *Service) confirmedEntry(p *server.PageRequest) (key holdfast.QueueKey, record holdfast.Visitor, ok bool) {
+	plain, ok := s.cfg.Secret.Decrypt(waitlistCookiePurpose(p.Request), p.CookieValue(waitlistCookie(p.Request)))
+	if !ok {
+		return key, record, false
+	}
+	copy(key[:], plain)
+	record, err := queue.ReadVisitor(p.Context(), s.cfg.Client, p.Event.Ref, key.Buyer())
+	return key, record, err == nil && record.Waitlisted
 }

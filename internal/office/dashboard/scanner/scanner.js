@@ -172,7 +172,8 @@ $("#search").onsubmit = async (event) => {
     return row(t.door ? "warn" : t.refusal ? "bad" : "idle", join(t.name, t.ticket),
       join(t.seat, t.price_type, t.passed_on_version && "Has changed hands", state), action, async ({ target }) => {
         target.disabled = true;
-        await check({ ticket: t.ticket }, Boolean(t.door), Boolean(t.voucher));
+        // Like a scan, it uses up a voucher only at a door for vouchers.
+        await check({ ticket: t.ticket }, Boolean(t.door), t.door ? Boolean(t.voucher) : undefined);
         target.closest("li").remove();
         if (!$("#guests li")) closeGuests();
         $("#result").scrollIntoView({ block: "nearest" });
