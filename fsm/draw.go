@@ -13,15 +13,8 @@ import (
 // a beacon, a public randomness service such as drand, so that nobody can predict the order.
 func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
 	e := m.state.roomOf(m.event(c.Event))
-	switch {
-	case e == nil:
-		return holdfast.EventUnknown
-	case m.state.isRoomClosed(e):
-		return holdfast.EventClosed
-	case e.queue == nil || e.queue.state == holdfast.QueueUnopened:
-		return holdfast.QueueNotOpen
-	case e.queue.state == holdfast.QueueOver:
-		return holdfast.QueueEnded
+	if o := m.openQueueRefusal(e); o != holdfast.OK {
+		return o
 	}
 	q := e.queue
 	rules := e.queueRules()

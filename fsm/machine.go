@@ -96,7 +96,7 @@ type Machine struct {
 	paymentByAttempt           container.Index // by hold and attempt number
 	effectByID                 container.Index
 	promoByCode                container.Index       // by event and promotion code
-	orderByTransfer            container.Index       // by the id of a transfer; several orders can have used an id
+	orderByTransfer            container.Index       // by the id of a transfer
 	personByHold               container.Index       // the personal data of a hold or order
 	resales                    map[resaleSeat]uint32 // the order that has returned a seat, and waits for its refund
 

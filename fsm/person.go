@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"bytes"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -114,30 +113,13 @@ func (m *Machine) eraseBuyersHash(order uint32) {
 // eraseFriendsHash is eraseBuyersHash for a transfer. It announces that, if the friend had accepted.
 func (m *Machine) eraseFriendsHash(id holdfast.TransferID) {
 	s := &m.state
-	hasHash := func(x *transferRecord) bool { return x.ID == id && x.MailHash != holdfast.MailHash{} }
-	var transfer uint32
-	hasTransfer := func(order uint32) bool {
-		transfer = s.findTransfer(s.orderDetails.At(s.orders.At(order).Details), hasHash)
-		return transfer != 0
+	transfer, order := m.findTransferByID(id)
+	if transfer == 0 || s.transfers.At(transfer).MailHash == (holdfast.MailHash{}) {
+		return
 	}
-	erased := map[holdfast.HoldID]ticketSet{}
-	var holds []holdfast.HoldID // several orders can have used an id
-	for {
-		order := m.orderByTransfer.Find(container.HashID(m.hashSeed, id), hasTransfer)
-		if order == 0 {
-			break
-		}
-		s.changeAddresses(order, func() { s.transfers.Edit(transfer).MailHash = holdfast.MailHash{} })
-		if x := s.transfers.At(transfer); x.Version != 0 {
-			hold := s.holds.At(s.orders.At(order).Hold).ID
-			erased[hold] |= 1 << x.Index
-			holds = append(holds, hold)
-		}
-	}
-	// The order in which the index finds them differs between replicas.
-	slices.SortFunc(holds, func(a, b holdfast.HoldID) int { return bytes.Compare(a[:], b[:]) })
-	for _, hold := range slices.Compact(holds) {
-		m.record(s.holds.At(m.findHold(hold)).Order, changeHolderErased.of(erased[hold], 0))
+	s.changeAddresses(order, func() { s.transfers.Edit(transfer).MailHash = holdfast.MailHash{} })
+	if x := s.transfers.At(transfer); x.Version != 0 {
+		m.record(order, changeHolderErased.of(1<<x.Index, 0))
 	}
 }
 

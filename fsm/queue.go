@@ -65,15 +65,8 @@ func (m *Machine) openQueue(c *command.OpenQueue) holdfast.Outcome {
 
 func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	e := m.event(c.Event)
-	switch {
-	case e == nil:
-		return holdfast.EventUnknown
-	case m.state.isRoomClosed(e):
-		return holdfast.EventClosed
-	case e.queue == nil || e.queue.state == holdfast.QueueUnopened:
-		return holdfast.QueueNotOpen
-	case e.queue.state == holdfast.QueueOver:
-		return holdfast.QueueEnded
+	if o := m.openQueueRefusal(e); o != holdfast.OK {
+		return o
 	}
 	q := e.queue
 	batch := draw.JoinBatch{Base: holdfast.QueueNumber(q.entryCount), Count: uint32(c.Count), Root: c.Root}

@@ -132,8 +132,8 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// queueRefusal returns OK if the event's queue is in use and its draw has taken place, or else the reason for refusing.
-func (m *Machine) queueRefusal(e *event) holdfast.Outcome {
+// openQueueRefusal returns OK if the event's queue has opened and is not over, or else the reason for refusing. e may be nil.
+func (m *Machine) openQueueRefusal(e *event) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
@@ -141,12 +141,22 @@ func (m *Machine) queueRefusal(e *event) holdfast.Outcome {
 		return holdfast.EventClosed
 	case e.queue == nil || e.queue.state == holdfast.QueueUnopened:
 		return holdfast.QueueNotOpen
-	case !e.queue.drawn && e.queue.state == holdfast.QueueOver:
+	case e.queue.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
-	case !e.queue.drawn:
-		return holdfast.QueueNotDrawn
 	}
 	return holdfast.OK
+}
+
+// queueRefusal returns OK if the event's queue is in use and its draw has taken place, or else the reason for refusing.
+func (m *Machine) queueRefusal(e *event) holdfast.Outcome {
+	switch o := m.openQueueRefusal(e); {
+	case o == holdfast.QueueEnded && e.queue.drawn:
+		return holdfast.OK
+	case o == holdfast.OK && !e.queue.drawn:
+		return holdfast.QueueNotDrawn
+	default:
+		return o
+	}
 }
 
 // isFinal reports whether a queue entry in this state can never get another turn.

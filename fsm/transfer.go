@@ -59,6 +59,16 @@ func (s *state) appendTransfer(details *orderDetails, x transferRecord) {
 	details.NewestTransfer = s.transfers.Add(x)
 }
 
+// findTransferByID returns the slots of a transfer and of its order, or 0.
+func (m *Machine) findTransferByID(id holdfast.TransferID) (transfer, order uint32) {
+	s := &m.state
+	order = m.orderByTransfer.Find(container.HashID(m.hashSeed, id), func(order uint32) bool {
+		transfer = s.findTransfer(s.orderDetails.At(s.orders.At(order).Details), func(x *transferRecord) bool { return x.ID == id })
+		return transfer != 0
+	})
+	return transfer, order
+}
+
 // indexTransfers recomputes Machine.orderByTransfer.
 func (m *Machine) indexTransfers() {
 	s := &m.state
@@ -161,14 +171,14 @@ func (m *Machine) checkMayPassOn(t *namedTicket) holdfast.Outcome {
 // offerTicket records an offer, and mails it to the friend.
 func (m *Machine) offerTicket(c *command.OfferTicket) holdfast.Outcome {
 	t, outcome := m.findNamedTicket(c.Event, c.Order, c.Ticket)
+	earlier, _ := m.findTransferByID(c.Transfer)
 	switch {
 	case m.findPerson(c.Transfer.Hold()) != 0:
 		return holdfast.CommandReused
 	case outcome != holdfast.OK:
 		return outcome
 	// The event in the id decides who may read and erase the friend's data, so another event's id counts as used.
-	case c.Transfer.Hold().Event() != c.Event,
-		m.state.findTransfer(&t.details, func(x *transferRecord) bool { return x.ID == c.Transfer }) != 0:
+	case c.Transfer.Hold().Event() != c.Event, earlier != 0:
 		return holdfast.CommandReused
 	case m.state.tickets.At(t.slot).Version != c.Version:
 		return holdfast.TicketChanged

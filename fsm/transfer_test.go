@@ -275,3 +275,14 @@ func TestATicketThatHasLeftCannotChangeHands(t *testing.T) {
 	s.must(holdfast.OK, &command.UndoScan{Scan: in})
 	s.must(holdfast.OK, &command.ReturnTicket{Order: order, Ticket: 1})
 }
+
+// The address of a withdrawn offer is deleted. Under the same id, its order would lead to the address of another's friend.
+func TestTheIDOfAnOfferIsUsedOnce(t *testing.T) {
+	s := newHandovers(t)
+	first := s.offerTo(2, s.paidOrder("pi_1", 0), 1)
+	s.must(holdfast.OK, first)
+	s.must(holdfast.OK, &command.WithdrawOffer{Order: first.Order, Transfer: first.Transfer})
+	second := s.offerTo(3, s.paidOrder("pi_2", 1), 1)
+	second.Transfer = first.Transfer
+	s.must(holdfast.CommandReused, second)
+}

@@ -260,12 +260,13 @@ func testPayments(t *testing.T, w *wire) {
 		Amount                 holdfast.Money
 		ReturnSeats, NoTickets bool
 		EvenIfUsed             bool
-		Way                    holdfast.PaymentWay
+		Way, ExpectedPaidOut   holdfast.PaymentWay
+		ExpectedMinor          int64
 	}
 	refundOf := func(q refund) *command.Refund {
 		cmd := &command.Refund{Header: command.Header{ID: q.ID, Event: q.Event.ID, IdempotencyKey: q.Key},
 			Order: q.Order, Reason: q.Reason, ManualReference: q.Reference, Amount: q.Amount, NoTickets: q.NoTickets,
-			EvenIfUsed: q.EvenIfUsed, Way: q.Way}
+			EvenIfUsed: q.EvenIfUsed, Way: q.Way, ExpectedMinor: q.ExpectedMinor, ExpectedPaidOut: q.ExpectedPaidOut}
 		if !q.NoTickets { // it excludes these
 			cmd.Seats = q.Seats
 			cmd.ReturnSeats = q.ReturnSeats

@@ -113,6 +113,9 @@ func (c *PostponeEvent) ApplyTo(days []eventspec.Day) []eventspec.Day {
 }
 
 func (c *PostponeEvent) Validate() error {
+	if len(c.Days) > holdfast.DaysMax {
+		return malformed("days", "%d, at most %d", len(c.Days), holdfast.DaysMax)
+	}
 	for _, day := range c.Days {
 		if err := cmp.Or(day.Starts.Validate("days"), day.Ends.Validate("days")); err != nil {
 			return err

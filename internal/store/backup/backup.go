@@ -19,6 +19,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -167,12 +168,10 @@ func (l Listing) checkOneHistory(latest *Manifest) error {
 	for _, other := range slices.Backward(l.Backups) {
 		isOtherHistory := other.Cluster == latest.Cluster && other.RestoreEpoch != latest.RestoreEpoch
 		if isOtherHistory && (other.RestoreEpoch > latest.RestoreEpoch || other.Until.After(latest.Time)) {
-			before, after := latest.Name, other.Name
-			if latest.RestoreEpoch > other.RestoreEpoch {
-				before, after = after, before
-			}
+			both := []Manifest{*latest, other}
+			slices.SortFunc(both, func(a, b Manifest) int { return cmp.Compare(a.RestoreEpoch, b.RestoreEpoch) })
 			return invalid("location", "two copies of this cluster have written backups at the same time: %s is of one that "+
-				"was restored, and %s of the one that ran before. Name the backup that you mean", after, before)
+				"was restored, and %s of the one that ran before. Name the backup that you mean", both[1].Name, both[0].Name)
 		}
 	}
 	return nil

@@ -270,7 +270,11 @@ func directedBallot(t *dice, reached reachedPairs) {
 	later := func(at eventspec.LocalTime) eventspec.LocalTime {
 		return eventspec.LocalTime{UnixMs: at.UnixMs + dayMs}
 	}
-	d.expect(t, ok, 2, &command.PostponeEvent{Starts: later(spec.Details.Starts), Ends: later(spec.Details.Ends)})
+	postpone := &command.PostponeEvent{Starts: later(spec.Details.Starts), Ends: later(spec.Details.Ends)}
+	for _, day := range spec.Days {
+		postpone.Days = append(postpone.Days, command.DayTimes{Starts: later(day.Starts), Ends: later(day.Ends)})
+	}
+	d.expect(t, ok, 2, postpone)
 	smaller := d.events[1].spec.Clone()
 	smaller.Sections[0].Capacity--
 	d.expect(t, holdfast.EventConflict, 2, &command.PutEvent{ExpectedVersion: d.events[1].version, Spec: smaller})
@@ -290,6 +294,21 @@ func directedBallot(t *dice, reached reachedPairs) {
 	d.restore(t)
 	d.expect(t, ok, 1, &command.ReloadEvent{Hash: d.model.cold[1].hash, Offset: uint32(len(d.model.cold[1].inState))})
 	d.restore(t)
+}
+
+// directedBallotForWheelchairs enters with more companions than a wheelchair space can have.
+func directedBallotForWheelchairs(t *dice, reached reachedPairs) {
+	d := newDriver(t, fsm.Config{}, reached)
+	in := func(ms int64) eventspec.LocalTime { return eventspec.LocalTime{UnixMs: transcriptStart + ms} }
+	spec := eventspec.Spec{Name: "gala", Currency: "eur", Tiers: []eventspec.Tier{{Name: "std"}},
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 3}},
+		Phases: []eventspec.Phase{{Name: "ballot", Opens: in(-1000), Ballot: eventspec.BallotRules{Closes: in(1000)}},
+			{Name: "late", Opens: in(3000)}}}
+	addWheelchairPlaces(t, &spec)
+	d.expect(t, holdfast.OK, 1, &command.PutEvent{Spec: spec})
+	d.expect(t, holdfast.CompanionAlone, 1, &command.EnterBallot{Buyer: people[0], Person: []byte("address"),
+		Wish:  holdfast.BallotWish{Count: 5, Wheelchairs: 1},
+		Entry: holdfast.NewBallotEntryID(1, time.UnixMilli(transcriptStart), [6]byte{1})})
 }
 
 // directedBallotMove cancels a festival after its ballot, and moves it to the other shard with its record and its mails.

@@ -30,6 +30,7 @@ func TestMachineAgainstTheModel(t *testing.T) {
 	t.Run("directed handovers", func(t *testing.T) { directedHandovers(newDice(t, 0), reached) })
 	t.Run("directed ballot", func(t *testing.T) { directedBallot(newDice(t, 0), reached) })
 	t.Run("directed ballot move", func(t *testing.T) { directedBallotMove(newDice(t, 0), reached) })
+	t.Run("directed ballot for wheelchairs", func(t *testing.T) { directedBallotForWheelchairs(newDice(t, 0), reached) })
 	t.Run("ballots", func(t *testing.T) { playBallots(t, reached) })
 	var seeds []int
 	for seed := range runs + 300 {
@@ -63,7 +64,7 @@ func TestMachineAgainstTheModel(t *testing.T) {
 }
 
 // rareSeeds reach the outcomes that the first runs miss. With -v the test names them.
-var rareSeeds = []int{34, 35, 36, 40, 43, 44, 47, 65, 117}
+var rareSeeds = []int{41, 43, 50, 53, 60, 77, 98, 122}
 
 var keepGoing = flag.Bool("keep-going", false, "go on with the next seed after a random run has failed")
 

@@ -65,7 +65,8 @@ func (m *model) offerTicket(e *modelEvent, c *command.OfferTicket) holdfast.Outc
 	switch {
 	case t == nil:
 		return outcome
-	case h.order.transfer(c.Transfer) != nil, c.Transfer.Hold().Event() != e.id:
+	case slices.ContainsFunc(e.orders, func(h *modelHold) bool { return h.order.transfer(c.Transfer) != nil }),
+		c.Transfer.Hold().Event() != e.id:
 		return holdfast.CommandReused
 	case t.Version != c.Version:
 		return holdfast.TicketChanged
