@@ -220,13 +220,13 @@ func TestAConfirmationBooksOnlyTheMoneyThatItsPageShowed(t *testing.T) {
 
 	b.get(order).want(200, `name="due" value="5000"`)
 	b.post(order+"/refund", "amount", "10").want(200)
-	b.post(order+"/invoice", "due", "5000").want(200, "nothing was recorded", "€40.00 is not paid yet")
+	b.post(order+"/invoice", "due", "5000").want(200, "nother amount is due now", "€40.00 is not paid yet")
 
 	b.post(order+"/refund/preview", "ticket", "1").
 		want(200, "No money goes back", `name="expected" value="2500"`, `name="paid_out" value=""`)
 	b.post(order+"/invoice", "due", "4000", "by", "cash").want(200, "the invoice is paid")
-	b.post(order+"/refund", "ticket", "1", "expected", "2500", "paid_out", "").want(200, "nothing was refunded")
-	b.post(order+"/refund", "ticket", "1", "expected", "2400", "paid_out", "cash").want(200, "nothing was refunded")
+	b.post(order+"/refund", "ticket", "1", "expected", "2500", "paid_out", "").want(200, "changed since the preview")
+	b.post(order+"/refund", "ticket", "1", "expected", "2400", "paid_out", "cash").want(200, "changed since the preview")
 	b.post(order+"/refund", "ticket", "1", "expected", "2500", "paid_out", "cash").want(200, "The refund is recorded")
 }
 

@@ -38,7 +38,7 @@ func init() {
 		if in.ExpectedMinor != nil {
 			cmd.ExpectedMinor = *in.ExpectedMinor
 		}
-		return explainUnexpected(c.send(cmd), "another amount is due now: look at the order again; nothing was recorded")
+		return explainUnexpected(c.send(cmd), "another amount is due now: look at the order again")
 	}, showOrder)
 	handleChange(organizer.CancelInvoice, func(c *Call, in *organizer.InvoiceCancellation) error {
 		o, err := c.Order(in.Order)

@@ -26,7 +26,7 @@ func init() {
 		}
 		err = explainUsed(c.send(refund))
 		if refund.ExpectedMinor != 0 {
-			return explainUnexpected(err, "the order has changed since the preview: look at it again; nothing was refunded")
+			return explainUnexpected(err, "the order has changed since the preview: look at it again")
 		}
 		return err
 	}, showOrder)

@@ -2,6 +2,7 @@ package server
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"log/slog"
 	"net/http"
@@ -156,6 +157,8 @@ func HTTPError(err error) (status int, body errorBody) {
 			body.RetryAfterMs = RetryAfterDefault.Milliseconds()
 		}
 		return status, body
+	case errors.Is(err, context.DeadlineExceeded):
+		return HTTPError(&holdfast.Error{Kind: holdfast.Unknown})
 	}
 	return http.StatusInternalServerError, errorBody{Code: holdfast.Internal.String(), Message: internalMessage}
 }
