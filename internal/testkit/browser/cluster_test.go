@@ -280,6 +280,7 @@ func TestWaitlistOffersReturnedSeats(t *testing.T) {
 	second.check("cluster-returns")
 	second.do("join the waitlist", chromedp.SetValue(chromedp.CSS("#w-mail"), "bob@example.org"),
 		click(`form[action$="/waitlist"] button.main`))
+	second.untilText("the page says that a link was sent", ".notice", "We have sent you a link")
 	second.open(s.mailedLink("to get offers", `/e/pair/waitlist\?[^\s"<]+`))
 	second.do("confirm the address", click("main form button.main"))
 	second.untilText("the page shows the position", "main", "You're next")
