@@ -149,16 +149,8 @@ func TestBuyTicketWithKeyboard(t *testing.T) {
 		MatchString(name) {
 		t.Errorf("a screen reader calls the seat %q", name)
 	}
-	from := v.focused()
-	v.do("go along the row", chromedp.KeyEvent(kb.ArrowRight))
-	if v.focused() == from {
-		t.Error("the arrow key to the right does not move")
-	}
-	v.do("go back, down, up", chromedp.KeyEvent(kb.ArrowLeft), chromedp.KeyEvent(kb.ArrowDown),
-		chromedp.KeyEvent(kb.ArrowUp))
-	if got := v.focused(); got != from {
-		t.Errorf("left, down and up lead to %q, not back to %q", got, from)
-	}
+	v.stepAsideAndBack("right and left", kb.ArrowRight, kb.ArrowLeft)
+	v.stepAsideAndBack("down and up", kb.ArrowDown, kb.ArrowUp)
 	v.shoot("keyboard-seat")
 	v.do("hold it", chromedp.KeyEvent(kb.Enter))
 	v.until("it is held, and the focus stays on it",
@@ -171,6 +163,25 @@ func TestBuyTicketWithKeyboard(t *testing.T) {
 		chromedp.KeyEvent(kb.Enter))
 	v.do("the ticket", whenShown(".tickets .ticket"))
 	v.wellBehaved()
+}
+
+// stepAsideAndBack checks that one of two opposite arrow keys leaves the seat, and that the other returns to it. The arrows
+// follow the screen, so one of them leads nowhere from the edge of a hall.
+func (v *tab) stepAsideAndBack(what, aside, back string) {
+	v.t.Helper()
+	from := v.focused()
+	v.do(what, chromedp.KeyEvent(aside))
+	if v.focused() == from {
+		aside, back = back, aside
+		v.do(what, chromedp.KeyEvent(aside))
+	}
+	if v.focused() == from {
+		v.t.Fatalf("%s: neither key leaves %q", what, from)
+	}
+	v.do(what, chromedp.KeyEvent(back))
+	if got := v.focused(); got != from {
+		v.t.Errorf("%s lead to %q, not back to %q", what, got, from)
+	}
 }
 
 func (v *tab) focused() (label string) {
