@@ -56,7 +56,11 @@ func Transport() *http.Transport {
 
 // New reserves the addresses of a proxy, so that frontends can be started with its URL.
 func New(tb testing.TB) *Proxy {
-	p := &Proxy{tb: tb, dir: tb.TempDir()}
+	// The path of tb.TempDir has the test's name, which can have a #. In a proxy's configuration that begins a comment.
+	dir, err := os.MkdirTemp("", "proxy")
+	p := &Proxy{tb: tb, dir: dir}
+	p.must(err)
+	tb.Cleanup(func() { _ = os.RemoveAll(dir) })
 	addresses, err := loopback.Reserve(3)
 	p.must(err)
 	p.https = addresses[0]
