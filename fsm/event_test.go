@@ -168,7 +168,7 @@ func TestRemovedUnitsStayBlocked(t *testing.T) {
 	equalAll(t, "states", s.states(30, 39, 55, 56, 57, 58, 59), holdfast.Blocked, holdfast.Blocked, holdfast.Free,
 		holdfast.Blocked, holdfast.Blocked, holdfast.Blocked, holdfast.Held)
 	s.must(holdfast.SelectionInvalid, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{30}})
-	s.must(holdfast.OK, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{58}})
+	s.must(holdfast.OK, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{58, 58}}) // counts once
 	s.must(holdfast.SelectionInvalid, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{57}})
 	change(holdfast.OK, 2, 19)
 	equalAll(t, "states", s.states(30, 39, 56, 57, 58), holdfast.Blocked, holdfast.Free, holdfast.Blocked,

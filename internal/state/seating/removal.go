@@ -125,7 +125,7 @@ func (inv *Inventory) CanUnblock(spec *eventspec.Spec, units []holdfast.SeatInde
 			blocked[keyOf(unit)]++
 		}
 	}
-	for _, unit := range units {
+	for _, unit := range slices.Compact(slices.Sorted(slices.Values(units))) { // a unit may be named twice
 		if inv.State(unit) == holdfast.Blocked {
 			blocked[keyOf(unit)]--
 		}
