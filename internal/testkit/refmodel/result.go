@@ -47,6 +47,9 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 	case *command.ReseatOrder:
 		if r.Outcome == holdfast.SeatTaken && e != nil && e.areSeats(c.From) && e.areSeats(c.To) {
 			r.Unavailable = e.takenDestinations(c)
+			if e.checkDays(c.To, c.From) != holdfast.OK {
+				r.Reason = "a day of the new tickets has no places left"
+			}
 		}
 	case *command.Scan:
 		if r.Outcome == holdfast.OK {

@@ -155,6 +155,7 @@ type wantedOrder struct {
 	total                    int64
 	remaining, kept, keptTax int64
 	refunds                  []int64 // what the buyer got each time, unless it was nothing
+	rounding                 books   // see readRounding
 }
 
 // newWantedOrder prices tickets of which seat, tier and price type are set.
@@ -304,6 +305,7 @@ func (o *wantedOrder) books() books {
 	open := o.sum("valid")
 	creditTax := o.taxInPart(open.total-o.remaining, open.total, open.tax)
 	has := books{open.fee + o.kept - o.onTop(o.keptTax), open.tax - creditTax + o.keptTax, o.remaining + o.kept}
+	has = has.plus(o.rounding, 1)
 	has.fees = min(has.fees, o.sum("").fee, has.revenue-o.onTop(has.tax)) // no more than was charged, or is left
 	return has
 }

@@ -52,7 +52,7 @@ import (
 // must be the one that oneprice_model_test.go works out. Early prices end after the first day, fees and tax change on
 // the third, and some events are cancelled on the last.
 func TestOnePriceFromFileToReport(t *testing.T) {
-	for seed := range soak.Pick[uint64](2, 60) {
+	for seed := range soak.Pick[uint64](3, 60) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			soak.Parallel(t)
 			w := newPriceWorld(t, seed)
@@ -116,10 +116,7 @@ type followedOrder struct {
 	changed       bool  // there is a new mail and a new webhook
 	lastRefund    int64 // what they should say was refunded; 0 if they are about something else
 	lastTickets   []int
-	rounding      books // see readRounding
 }
-
-func (o *followedOrder) books() books { return o.wantedOrder.books().plus(o.rounding, 1) }
 
 // readRounding adopts what the credit notes of an order have moved between net and tax. The reference model checks how
 // much that is, and this test that every report has it.
