@@ -142,6 +142,10 @@ func (m *model) wasValid(e *modelEvent, s *modelScan) bool {
 	if slices.Contains(unchanged, s.Verdict) || atMs == m.wallMs || e.spec.EndMs() != 0 && atMs >= e.spec.EndMs() {
 		return false
 	}
+	// The past of an order is lost once its history overflows. Of all changes, the runs make only ledger entries in such numbers.
+	if len(e.orderOf(s.ticket).order.entries) > holdfast.HistoryMax {
+		return false
+	}
 	then := pastTicket{valid: true} // a door's clock may be so slow that it is before the sale
 	for _, past := range s.ticket.past {
 		if past.fromMs <= atMs {
@@ -154,7 +158,7 @@ func (m *model) wasValid(e *modelEvent, s *modelScan) bool {
 // enteredUnnoticed handles a ticket that has changed between its entry and the arrival of that scan.
 func (m *model) enteredUnnoticed(e *modelEvent, s *modelScan) {
 	t := s.ticket
-	h := first(e.orders, func(h *modelHold) bool { return slices.Contains(h.order.tickets, t) })
+	h := e.orderOf(t)
 	if h.statusOf(t) == holdfast.TicketReturned && e.units[t.Seat].state == holdfast.Free && !m.suspended {
 		m.takeBackReturn(h, t)
 	}
@@ -162,6 +166,10 @@ func (m *model) enteredUnnoticed(e *modelEvent, s *modelScan) {
 		e.keepSeatOfGuest(t)
 	}
 	s.GivenUp = t.SeatReturned || s.Ticket.Check != 0 && s.Ticket.Version < t.PassedOnVersion
+}
+
+func (e *modelEvent) orderOf(t *modelTicket) *modelHold {
+	return first(e.orders, func(h *modelHold) bool { return slices.Contains(h.order.tickets, t) })
 }
 
 func (e *modelEvent) keepSeatOfGuest(t *modelTicket) {
