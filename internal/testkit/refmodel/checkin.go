@@ -279,9 +279,8 @@ func (e *modelEvent) scanAnswer(id holdfast.ScanID) *holdfast.Scan {
 	if v == nil {
 		return nil
 	}
-	v.InvoiceOpen = slices.ContainsFunc(e.orders, func(h *modelHold) bool {
-		return h.order.invoiceDue() > 0 && slices.Contains(h.order.tickets, e.scanByID(id).ticket)
-	})
+	h := e.orderOf(e.scanByID(id).ticket)
+	v.InvoiceOpen = h != nil && h.order.invoiceDue() > 0
 	return v
 }
 
