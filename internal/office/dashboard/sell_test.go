@@ -220,7 +220,7 @@ func TestAConfirmationBooksOnlyTheMoneyThatItsPageShowed(t *testing.T) {
 
 	b.get(order).want(200, `name="due" value="5000"`)
 	b.post(order+"/refund", "amount", "10").want(200)
-	b.post(order+"/invoice", "due", "5000").want(200, "nother amount is due now", "€40.00 is not paid yet")
+	b.post(order+"/invoice", "due", "5000").want(200, "Another amount is due now", "€40.00 is not paid yet")
 
 	b.post(order+"/refund/preview", "ticket", "1").
 		want(200, "No money goes back", `name="expected" value="2500"`, `name="paid_out" value=""`)
