@@ -99,10 +99,14 @@ func (m *Machine) allocationFor(
 			allocation = unlocked
 		}
 	}
-	if soldAs := e.units.SoldAs(); allocation != holdfast.Public && int(allocation) < len(soldAs) {
-		return soldAs[allocation]
+	soldAs := e.units.SoldAs()
+	switch {
+	case int(allocation) >= len(soldAs):
+		return allocation
+	case soldAs[allocation] == soldAs[holdfast.Public]: // released: it opens no seats that a presale keeps back
+		return holdfast.Public
 	}
-	return allocation
+	return soldAs[allocation]
 }
 
 func compareCodes(a, b holdfast.AccessCode) int { return slices.Compare(a[:], b[:]) }

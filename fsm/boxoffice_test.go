@@ -141,3 +141,22 @@ func TestOpenInvoices(t *testing.T) {
 	equal(t, "takings after the event is cancelled", s.takings(nextDay, math.MaxInt64),
 		"[{ann invoice eur 0 0 0 0 5100} {bob transfer eur 0 0 0 0 5100}]")
 }
+
+// A released allocation joins the public seats, also while a presale keeps those back.
+func TestReleasedAllocationDuringAPresale(t *testing.T) {
+	const sponsor, members = 1, 2
+	s := newCheckout(t, func(spec *eventspec.Spec) {
+		spec.Allocations[sponsor-1].Release.UnixMs = 1
+		spec.Allocations = append(spec.Allocations, eventspec.Allocation{Name: "members"})
+		spec.Phases = []eventspec.Phase{
+			{Name: "presale", Opens: eventspec.LocalTime{UnixMs: 1}, Allocations: []holdfast.AllocationIndex{members}}}
+	})
+	bySponsor := wantSeats(1, 0)
+	bySponsor.Allocation = sponsor
+	s.must(holdfast.SeatRestricted, bySponsor)
+
+	s.must(holdfast.OK, staffSeats(30))
+	byStaff := staffSeats(30, 31)
+	byStaff.Allocation = sponsor
+	equal(t, "unavailable", fmt.Sprint(s.must(holdfast.SeatHeld, byStaff).Unavailable), "[30]")
+}

@@ -97,8 +97,11 @@ func (e *modelEvent) allocationFor(asked holdfast.AllocationIndex, code holdfast
 	if terms := e.codes[code]; terms.Allocation != holdfast.Public && !e.isAccessible(asked) {
 		asked = terms.Allocation
 	}
-	if asked != holdfast.Public && int(asked) < len(e.soldAs) {
-		return e.soldAs[asked]
+	if int(asked) >= len(e.soldAs) {
+		return asked
 	}
-	return asked
+	if e.soldAs[asked] == asked {
+		return asked
+	}
+	return holdfast.Public // the phase offers it, or it is released
 }
