@@ -3,15 +3,14 @@ package browser
 import (
 	"bufio"
 	"flag"
-	"fmt"
-	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 
@@ -52,41 +51,38 @@ func figuresOf(m *fsm.Machine) []int64 {
 // each update with the state at that index.
 func TestDashboardEqualsTheShard(t *testing.T) {
 	dir := t.TempDir()
-	link, wait := startCrowd(t, dir)
+	demo := startCrowd(t, dir)
 	v := visit(t, "", desktop)
-	v.open(link)
+	v.open(demo.readUntil("dashboard: "))
 	v.eval("record the figures", recordFigures)
 	if *shots != "" { // take a screenshot in the middle of the sale
 		v.until("most seats are sold", `Object.values(seen).some(([, sold, , , held, free]) => sold > held + free)`)
 		v.shoot("dashboard")
 	}
-	wait()
+	demo.readUntil("The cluster stays up")
+	seen := eval[map[uint64][]int64](v, "seen")
+	// The demo ends by killing its nodes, and an archive has its newest entries only in memory.
+	awaitArchived(t, dir, slices.Max(slices.Collect(maps.Keys(seen))))
+	demo.stop()
 	v.untilText("the page says that it is not live", "[data-stream]", "Reconnecting")
 	v.wellBehaved()
 
-	seen := eval[map[string][]int64](v, "seen")
 	compared := map[uint64]bool{}
 	sold := map[int64]bool{}
-	// Replay the log of every node, because only the node that stopped last is certain to have all entries.
-	for _, node := range []string{"n1", "n2", "n3"} {
-		archives, err := archive.Find(filepath.Join(dir, node))
-		if err != nil || len(archives) != 2 {
-			t.Fatal(archives, err)
-		}
+	for _, node := range demoNodes {
 		m := fsm.New(fsm.Config{Shard: 1})
-		if _, err := archive.Read(archives[1], 0, func(r archive.Record) error {
+		readArchive(t, filepath.Join(dir, node), func(r archive.Record) {
 			m.Apply(r.Index, r.Entry, &command.Output{})
-			if shown := seen[strconv.FormatUint(r.Index, 10)]; shown != nil {
-				compared[r.Index] = true
-				sold[shown[1]] = true
-				if want := figuresOf(m); !slices.Equal(shown, want) {
-					return fmt.Errorf("at index %d the page showed\n%v, but the shard had\n%v", r.Index, shown, want)
-				}
+			shown := seen[r.Index]
+			if shown == nil {
+				return
 			}
-			return nil
-		}); err != nil {
-			t.Fatal(err)
-		}
+			compared[r.Index] = true
+			sold[shown[1]] = true
+			if want := figuresOf(m); !slices.Equal(shown, want) {
+				t.Fatalf("at index %d the page showed\n%v, but the shard had\n%v", r.Index, shown, want)
+			}
+		})
 	}
 	t.Logf("compared %d of %d states, with %d numbers of seats sold", len(compared), len(seen), len(sold))
 	if len(compared) != len(seen) || len(sold) < 4 {
@@ -94,16 +90,50 @@ func TestDashboardEqualsTheShard(t *testing.T) {
 	}
 }
 
-// startCrowd starts the demo with its buyers. It returns the link to the dashboard, and a function that waits for the
-// demo to exit.
-func startCrowd(t *testing.T, dir string) (link string, wait func()) {
+var demoNodes = []string{"n1", "n2", "n3"}
+
+// readArchive visits the entries of the event's shard that a node has written to its archive.
+func readArchive(t *testing.T, nodeDir string, visit func(archive.Record)) {
+	archives, err := archive.Find(nodeDir)
+	if err != nil || len(archives) != 2 {
+		t.Fatal(archives, err)
+	}
+	_, err = archive.Read(archives[1], 0, func(r archive.Record) error {
+		visit(r)
+		return nil
+	})
+	must(t, err)
+}
+
+// awaitArchived waits until every node has written the entry at index to its archive.
+func awaitArchived(t *testing.T, dir string, index uint64) {
+	deadline := time.Now().Add(30 * time.Second)
+	for _, node := range demoNodes {
+		for last := uint64(0); last < index; time.Sleep(50 * time.Millisecond) {
+			if time.Now().After(deadline) {
+				t.Fatalf("the archive of %s ends at %d, but the page showed %d", node, last, index)
+			}
+			readArchive(t, filepath.Join(dir, node), func(r archive.Record) { last = r.Index })
+		}
+	}
+}
+
+// crowdedDemo is a running demo with its buyers.
+type crowdedDemo struct {
+	t     *testing.T
+	cmd   *exec.Cmd
+	lines *bufio.Scanner // of both outputs
+}
+
+// startCrowd starts a demo that stays up after its sale.
+func startCrowd(t *testing.T, dir string) *crowdedDemo {
 	if *binary == "" {
 		t.Skip("needs -binary, the path of the holdfast binary; .ci/browser sets it")
 	}
 	cmd := exec.CommandContext(
 		t.Context(),
 		*binary,
-		append([]string{"demo", "--exit", "--data-dir", dir}, strings.Fields(*crowd)...)...)
+		append([]string{"demo", "--stay", "--data-dir", dir}, strings.Fields(*crowd)...)...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	output, err := cmd.StdoutPipe()
 	cmd.Stderr = cmd.Stdout
@@ -112,16 +142,28 @@ func startCrowd(t *testing.T, dir string) (link string, wait func()) {
 	}
 	must(t, err)
 	t.Cleanup(func() { _ = cmd.Wait() })
-	for lines := bufio.NewScanner(output); link == "" && lines.Scan(); {
-		t.Log(lines.Text())
-		_, link, _ = strings.Cut(lines.Text(), "dashboard: ")
-	}
-	return link, func() {
-		rest, _ := io.ReadAll(output)
-		if err := cmd.Wait(); err != nil {
-			t.Errorf("holdfast demo ended with %v\n%s", err, rest)
+	return &crowdedDemo{t: t, cmd: cmd, lines: bufio.NewScanner(output)}
+}
+
+// readUntil reads the demo's output up to a line that contains text, and returns the rest of that line.
+func (d *crowdedDemo) readUntil(text string) string {
+	for d.lines.Scan() {
+		d.t.Log(d.lines.Text())
+		if _, rest, found := strings.Cut(d.lines.Text(), text); found {
+			return rest
 		}
 	}
+	d.t.Fatalf("holdfast demo ended before it printed %q", text)
+	return ""
+}
+
+// stop interrupts the demo, which then reports a failed audit in its exit code.
+func (d *crowdedDemo) stop() {
+	must(d.t, d.cmd.Process.Signal(os.Interrupt))
+	for d.lines.Scan() {
+		d.t.Log(d.lines.Text())
+	}
+	must(d.t, d.cmd.Wait())
 }
 
 // The organizer uses the dashboard to pause admission and post a message, which a waiting visitor must see. After that
