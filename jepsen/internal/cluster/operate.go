@@ -36,6 +36,10 @@ func (c *Cluster) spareID() string {
 // cliTimeout is the time limit for one CLI command. It must be long enough for a newly added member to catch up.
 const cliTimeout = time.Minute
 
+// restoreTimeout is the time limit for a restore. That replays the log, so its time grows with the cluster's life, and
+// the next cluster is already under load.
+const restoreTimeout = 10 * time.Minute
+
 const identityEnv = "HOLDFAST_IDENTITY="
 
 // operatorEnv returns the environment with which the holdfast CLI reaches the cluster as an operator.
@@ -45,17 +49,21 @@ func (c *Cluster) operatorEnv() []string {
 
 // RunCLI runs the holdfast CLI against the cluster with an operator's certificate, and returns its output.
 func (c *Cluster) RunCLI(args ...string) ([]byte, error) {
-	return c.runCLI(c.operatorEnv(), append([]string{c.cfg.Binary, "--timeout", (cliTimeout / 2).String()}, args...))
+	command := append([]string{c.cfg.Binary, "--timeout", (cliTimeout / 2).String()}, args...)
+	return runCLI(cliTimeout, c.operatorEnv(), command)
 }
 
-func (c *Cluster) runCLI(env, command []string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), cliTimeout)
+func runCLI(timeout time.Duration, env, command []string) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	var printed strings.Builder
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	cmd.Env = append(os.Environ(), env...)
 	cmd.Stderr = &printed
 	out, err := cmd.Output()
+	if err != nil && ctx.Err() != nil {
+		err = fmt.Errorf("not finished after %v", timeout)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w: %s%s", strings.Join(command, " "), err, out, printed.String())
 	}
@@ -156,7 +164,8 @@ func (c *Cluster) Restore() (*client.Client, error) {
 		"--data-dir", spare.Dir,
 		"--listen-raft", spare.RaftAddress,
 	})
-	if _, err := c.runCLI([]string{identityEnv + c.local.IdentityDir(identity.Member, spare.Name)}, command); err != nil {
+	env := []string{identityEnv + c.local.IdentityDir(identity.Member, spare.Name)}
+	if _, err := runCLI(restoreTimeout, env, command); err != nil {
 		return nil, err
 	}
 	if err := c.startAsNew(i); err != nil {
