@@ -413,6 +413,31 @@ func TestMissedCallIsRequeued(t *testing.T) {
 	}
 }
 
+// The shard can refuse a visitor's turn before the frontend has heard that the queue is closed.
+func TestPollSucceedsWhileTheQueueCloses(t *testing.T) {
+	soak.Parallel(t)
+	g := newTestCluster(t, queuedSpec("evening"))
+	s := g.serve()
+	b := newBrowser(t)
+	b.join(s)
+	s.draw()
+	g.cluster.AdvanceQueue(g.event, 1)
+	s.sees("the visitor is called", func(l *holdfast.QueueSummary) bool { return l.CalledUpTo > 0 })
+
+	turn := g.cluster.SuspendNext(g.event.Shard, false)
+	closed := make(chan error, 1)
+	go func() {
+		<-turn.Arrived()
+		closed <- conn.Of(g.client).Send(t.Context(), g.event, &command.SetQueue{Change: holdfast.QueueClose})
+		turn.Resume()
+	}()
+	if p := b.poll(s); p.State != "called" {
+		t.Errorf("while the queue closes: %+v", p)
+	}
+	must(t, <-closed)
+	until(t, "the end of the sale is shown", func() bool { return b.poll(s).Page == "sale_over" })
+}
+
 // Within 2 s, waiting visitors are told that the queue is paused or that the shard has no leader.
 func TestPauseAndLostLeaderAreShown(t *testing.T) {
 	soak.Parallel(t)

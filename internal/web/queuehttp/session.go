@@ -105,6 +105,8 @@ func (s *Service) startSession(r *server.Request, entry *Entry, status queue.Sta
 		}
 	case holdfast.SessionsFull, holdfast.QueuePaused:
 		status.RetryAfter = max(refused.RetryAfter, pollDuringTurn)
+	case holdfast.QueueEnded, holdfast.EventClosed: // the cache will soon know, and the next poll then says so
+		status.RetryAfter = pollDuringTurn
 	case holdfast.QueueEntryUsed: // the visitor has already bought tickets or left the queue
 		record, err := queue.ReadVisitor(r.Context(), s.cfg.Client, r.Event.Ref, entry.Token.Key.Buyer())
 		if err == nil {
