@@ -2,6 +2,7 @@ package refmodel
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm"
@@ -65,18 +66,16 @@ func observeDays(t *dice, e *modelEvent, got, want *view.Event) {
 
 // Passes race day tickets for the last places, with refunds, returns and the waitlist. Then the guests come for three days.
 func TestFestivalAgainstTheModel(t *testing.T) {
-	seen := map[string]bool{}
-	for seed := range soak.Pick(6, 1000) {
-		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { festivalRun(newDice(t, seed), seen) })
-	}
+	results, isComplete := playSeeds(t, soak.Pick(6, 1000), festivalRun)
 	for _, want := range []string{"full day", "return on a full day", "wrong_day", "wrong_door", "second day"} {
-		if !seen[want] && !t.Failed() {
+		if isComplete && !slices.ContainsFunc(results, func(seen map[string]bool) bool { return seen[want] }) {
 			t.Errorf("no run has reached this: %s", want)
 		}
 	}
 }
 
-func festivalRun(t *dice, seen map[string]bool) {
+func festivalRun(t *dice) (seen map[string]bool) {
+	seen = map[string]bool{}
 	d := newDriver(t, fsm.Config{}, reachedPairs{})
 	d.lastEvent++
 	put := &command.PutEvent{Header: d.header(d.lastEvent), Spec: drawFestival(t)}
@@ -120,15 +119,13 @@ func festivalRun(t *dice, seen map[string]bool) {
 		seen["second day"] = seen["second day"] || s.ticket != nil && s.ticket.DaysEntered.Len() > 1
 	}
 	d.verifyReplica(t)
+	return seen
 }
 
 // One queue admits buyers to three dates, which are paused, closed and changed meanwhile.
 func TestTourAgainstTheModel(t *testing.T) {
-	soldElsewhere := 0
-	for seed := range soak.Pick(6, 1000) {
-		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { soldElsewhere += tourRun(newDice(t, seed)) })
-	}
-	if soldElsewhere == 0 && !t.Failed() {
+	soldElsewhere, isComplete := playSeeds(t, soak.Pick(6, 1000), tourRun)
+	if isComplete && slices.Max(soldElsewhere) == 0 {
 		t.Error("no date has sold through the queue of another")
 	}
 }

@@ -19,26 +19,25 @@ import (
 // playBallots makes random runs whose events have ballots.
 func playBallots(t *testing.T, reached reachedPairs) {
 	seen := map[string]bool{}
-	runs := soak.Pick(16, 3000)
-	ran := 0
-	for seed := range runs {
-		ok := t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			ran++
-			for what, isReached := range ballotRun(newDice(t, seed), reached) {
-				seen[what] = seen[what] || isReached
-			}
-		})
-		if !ok && !*keepGoing {
-			return
+	results, isComplete := playSeeds(t, soak.Pick(16, 3000), ballotRun)
+	for _, result := range results {
+		reached.add(result.reached)
+		for what, isReached := range result.seen {
+			seen[what] = seen[what] || isReached
 		}
 	}
-	if missing := filter(ballotMilestones, func(what string) bool { return !seen[what] }); len(missing) > 0 && ran == runs {
+	if missing := filter(ballotMilestones, func(what string) bool { return !seen[what] }); len(missing) > 0 && isComplete {
 		t.Errorf("no run has reached %q; they reached %q", missing, slices.Sorted(maps.Keys(seen)))
 	}
 }
 
-func ballotRun(t *dice, reached reachedPairs) (seen map[string]bool) {
-	d := newDriver(t, fsm.Config{TablesMax: one(t, "size", 0, 0, 0, 0, 0, 3)}, reached)
+type ballotRunResult struct {
+	reached reachedPairs
+	seen    map[string]bool // by ballotMilestones
+}
+
+func ballotRun(t *dice) ballotRunResult {
+	d := newDriver(t, fsm.Config{TablesMax: one(t, "size", 0, 0, 0, 0, 0, 3)}, reachedPairs{})
 	d.hasShows = often(t, "shows", 2, 3)
 	d.ballotPhases = drawBallotPhases(t)
 	for len(d.events) < 3 {
@@ -57,7 +56,7 @@ func ballotRun(t *dice, reached reachedPairs) (seen map[string]bool) {
 		}
 	}
 	d.endRun(t)
-	return d.seen
+	return ballotRunResult{d.reached, d.seen}
 }
 
 // drawBallotPhases returns a ballot, usually after a sale and before another sale or ballot.

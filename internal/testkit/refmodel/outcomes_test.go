@@ -174,6 +174,12 @@ type pair struct {
 // reachedPairs counts how often each pair occurred.
 type reachedPairs map[pair]int
 
+func (r reachedPairs) add(more reachedPairs) {
+	for p, n := range more {
+		r[p] += n
+	}
+}
+
 func (r reachedPairs) missing() (pairs []string) {
 	for _, k := range shardKinds() {
 		for _, outcome := range outcomesOf(k) {

@@ -4,7 +4,10 @@ import (
 	"bytes"
 	"flag"
 	"fmt"
+	"runtime"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm"
@@ -21,7 +24,6 @@ import (
 func TestMachineAgainstTheModel(t *testing.T) {
 	reached := reachedPairs{}
 	runs := soak.Pick(30, 5000)
-	filtered := false
 	t.Run("directed", func(t *testing.T) { directedRun(newDice(t, 0), reached) })
 	t.Run("directed offload", func(t *testing.T) { directedOffload(newDice(t, 0), reached) })
 	t.Run("directed house seat", func(t *testing.T) { directedHouseSeat(newDice(t, 0), reached) })
@@ -32,35 +34,67 @@ func TestMachineAgainstTheModel(t *testing.T) {
 	t.Run("directed ballot move", func(t *testing.T) { directedBallotMove(newDice(t, 0), reached) })
 	t.Run("directed ballot for wheelchairs", func(t *testing.T) { directedBallotForWheelchairs(newDice(t, 0), reached) })
 	t.Run("ballots", func(t *testing.T) { playBallots(t, reached) })
-	var seeds []int
-	for seed := range runs + 300 {
-		seeds = append(seeds, seed)
+	results, isComplete := playSeeds(t, runs, randomRun)
+	for _, ofRun := range results {
+		reached.add(ofRun)
 	}
-	// A change to a generator changes all runs. If rareSeeds then miss an outcome, some more runs may reach it.
-	for i, seed := range slices.Insert(seeds, runs, rareSeeds...) {
-		missing := len(reached.missing())
-		ran := false
-		if i >= runs && missing == 0 {
-			break
+	if t.Failed() {
+		return
+	}
+	playUntilAllIsReached(t, runs, reached)
+	if isComplete {
+		reached.check(t)
+	}
+}
+
+// playUntilAllIsReached plays rareSeeds while an outcome is missing. A change to a generator changes all runs, so that
+// rareSeeds may miss one. It then plays up to 300 more seeds, starting with next.
+func playUntilAllIsReached(t *testing.T, next int, reached reachedPairs) {
+	seeds := slices.Clone(rareSeeds)
+	for i := range 300 {
+		seeds = append(seeds, next+i)
+	}
+	for i, seed := range seeds {
+		missing := reached.missing()
+		if len(missing) == 0 {
+			return
 		}
-		if i == runs+len(rareSeeds) {
-			t.Logf("rareSeeds miss %v", reached.missing())
+		if i == len(rareSeeds) {
+			t.Logf("rareSeeds miss %v", missing)
 		}
-		ok := t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			ran = true
-			randomRun(newDice(t, seed), reached)
-		})
-		filtered = filtered || !ran
+		ok := t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { reached.add(randomRun(newDice(t, seed))) })
 		if !ok && !*keepGoing {
 			return
 		}
-		if i >= runs && len(reached.missing()) < missing {
+		if len(reached.missing()) < len(missing) {
 			t.Logf("seed %d belongs in rareSeeds", seed)
 		}
 	}
-	if !filtered {
-		reached.check(t)
+}
+
+// playSeeds makes a run with each seed below runs, as subtests and on all processors. It returns their results in any
+// order, and whether all runs have ended. They have not if one failed, or if the flag -run left some out.
+func playSeeds[Result any](t *testing.T, runs int, run func(*dice) Result) (results []Result, isComplete bool) {
+	ended := make(chan Result, runs)
+	var next atomic.Int64
+	var players sync.WaitGroup
+	for range runtime.GOMAXPROCS(0) {
+		players.Go(func() {
+			for !t.Failed() || *keepGoing {
+				seed := int(next.Add(1)) - 1
+				if seed >= runs {
+					return
+				}
+				t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { ended <- run(newDice(t, seed)) })
+			}
+		})
 	}
+	players.Wait()
+	close(ended)
+	for result := range ended {
+		results = append(results, result)
+	}
+	return results, len(results) == runs
 }
 
 // rareSeeds reach the outcomes that the first runs miss. With -v the test names them.
@@ -73,7 +107,7 @@ const (
 	eventsPerRunMax = 4
 )
 
-func randomRun(t *dice, reached reachedPairs) {
+func randomRun(t *dice) reachedPairs {
 	var cfg fsm.Config
 	switch word(t, "limits", "normal normal normal normal normal small small small outcomes") {
 	case "small":
@@ -81,7 +115,7 @@ func randomRun(t *dice, reached reachedPairs) {
 	case "outcomes": // a command that is refused because the deduplication table is full must have no effect
 		cfg.OutcomesMax = 150
 	}
-	d := newDriver(t, cfg, reached)
+	d := newDriver(t, cfg, reachedPairs{})
 	// In a third of the runs, the events with odd ids are the dates of one show. The others have a show of the same
 	// name, in another organization.
 	events := 2
@@ -97,6 +131,7 @@ func randomRun(t *dice, reached reachedPairs) {
 		d.visit(t, one(t, "event", d.events...))
 	}
 	d.endRun(t)
+	return d.reached
 }
 
 // visit gets an event back if it is offloaded or moving, and otherwise does something to it.
