@@ -44,7 +44,7 @@ func TestTriggeredFaultsTrigger(t *testing.T) {
 			p := newLANPlan(3, soak.Pick(10*time.Second, 40*time.Second))
 			p.Load.Clients = 4
 			p.Load.BatchMax = 3
-			p.Snapshot = 30
+			p.Snapshot = 10 // a fault lasts for about 30 entries, and a snapshot must be due in that time
 			p.Faults = nil
 			p.Timing.RebalanceInterval = 0
 			p.Workloads = soak.Pick(nil, p.Workloads)
