@@ -155,6 +155,14 @@ func TestReleasedAllocationDuringAPresale(t *testing.T) {
 	bySponsor.Allocation = sponsor
 	s.must(holdfast.SeatRestricted, bySponsor)
 
+	byCode := wantSeats(1, 0)
+	byCode.Code = holdfast.AccessCode{1}
+	s.must(holdfast.OK, &command.PutCodes{
+		Codes:     []holdfast.AccessCode{byCode.Code},
+		CodeTerms: holdfast.CodeTerms{Allocation: sponsor},
+	})
+	s.must(holdfast.SeatRestricted, byCode)
+
 	s.must(holdfast.OK, staffSeats(30))
 	byStaff := staffSeats(30, 31)
 	byStaff.Allocation = sponsor

@@ -413,9 +413,14 @@ func TestMissedCallIsRequeued(t *testing.T) {
 	}
 }
 
-// The shard can refuse a visitor's turn before the frontend has heard that the queue is closed.
+// The shard can refuse a visitor's turn before the frontend has heard that the queue or the sale is closed.
 func TestPollSucceedsWhileTheQueueCloses(t *testing.T) {
 	soak.Parallel(t)
+	t.Run("queue", func(t *testing.T) { pollWhileClosing(t, &command.SetQueue{Change: holdfast.QueueClose}) })
+	t.Run("sale", func(t *testing.T) { pollWhileClosing(t, &command.SetSale{State: holdfast.SaleClosed}) })
+}
+
+func pollWhileClosing(t *testing.T, closing command.Command) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve()
 	b := newBrowser(t)
@@ -428,7 +433,7 @@ func TestPollSucceedsWhileTheQueueCloses(t *testing.T) {
 	closed := make(chan error, 1)
 	go func() {
 		<-turn.Arrived()
-		closed <- conn.Of(g.client).Send(t.Context(), g.event, &command.SetQueue{Change: holdfast.QueueClose})
+		closed <- conn.Of(g.client).Send(t.Context(), g.event, closing)
 		turn.Resume()
 	}()
 	if p := b.poll(s); p.State != "called" {
