@@ -39,7 +39,7 @@ func (m *model) chooseWithout(tooDear []holdfast.TierIndex, h *modelHold, asked 
 		}
 		req.selections = []command.SeatSelection{{Kind: command.SelectSeats, Seats: append(named, free[:more]...)}}
 	}
-	judged := req.namedSeats()
+	judged := e.withoutExtras(req.namedSeats())
 	if len(tickets) == 0 && code != h.code {
 		judged = e.withoutExtras(h.units)
 	}
