@@ -15,11 +15,10 @@ import (
 // seats is divided into blocks, and the venues of the other tests fit into one block. This venue needs several, and its
 // rows are longer than any hold. The test both takes and frees seats, to cover both kinds of update to the index.
 func TestLargeEventAgainstTheModel(t *testing.T) {
-	for seed := range soak.Pick(10, 1000) {
-		if !t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { largeRun(newDice(t, seed)) }) {
-			return
-		}
-	}
+	playSeeds(t, soak.Pick(10, 1000), func(d *dice) struct{} {
+		largeRun(d)
+		return struct{}{}
+	})
 }
 
 func largeRun(t *dice) {
