@@ -125,6 +125,9 @@ func (m *Machine) continueSeal(b *ballot) {
 	digest, err := b.resumeHash()
 	invariant.Require(err == nil, "the hash of a ballot's record cannot be resumed: %v", err)
 	dates := m.sealedEvents(b)
+	for i, date := range dates {
+		dates[i] = date.inPhaseAt(b.lastEntryMs()) // if the seal is late, a date can be in its next phase
+	}
 	steps := 0
 	for len(b.halls) < len(dates) && steps < ballotStepsMax {
 		date := dates[len(b.halls)]
@@ -166,6 +169,19 @@ func (m *Machine) sealedEvents(b *ballot) (dates []*event) {
 		dates = append(dates, m.event(id))
 	}
 	return dates
+}
+
+// inPhaseAt returns the event with the rules of the phase that it had at a time. The result must not be changed or kept.
+func (e *event) inPhaseAt(ms int64) *event {
+	phase := e.spec.PhaseAt(ms)
+	if phase == e.phaseIndex {
+		return e
+	}
+	then := *e
+	then.phaseIndex = phase
+	then.termsVersion = 0 // these terms are not the present ones
+	then.setRules()
+	return &then
 }
 
 // prepareHall derives the fields that a search for seats needs, for a sealed copy of an event.

@@ -267,12 +267,15 @@ func TestBallotIsAbandonedWithItsPhase(t *testing.T) {
 }
 
 // addSecondDate adds a date to the ballot of newBallotShard.
-func (s *shard) addSecondDate() command.Header {
+func (s *shard) addSecondDate(change ...func(*eventspec.Spec)) command.Header {
 	second := command.Header{Event: theEvent + 1}
 	spec := hall()
 	withBallot(&spec)
 	spec.Name = "hall-2"
 	spec.Details.Show = "hall"
+	for _, c := range change {
+		c(&spec)
+	}
 	s.must(holdfast.OK, &command.PutEvent{Header: second, Spec: spec})
 	return second
 }
@@ -514,4 +517,63 @@ func TestDemandHasOnlyThePlacesOfTheDays(t *testing.T) {
 	equal(t, "the date", demand.Dates[0].Free, 6)
 	equal(t, "the passes", demand.Sections[0].Free, 6)
 	equal(t, "the higher price", demand.Prices[1].Free, 6)
+}
+
+func withLaterGeneralSale(spec *eventspec.Spec) { spec.Phases[1].Opens.UnixMs = 2 * generalSaleMs }
+
+// If an outage delays the seal, one date can be in its next phase while another keeps the ballot alive. The rules of that
+// phase must not decide the ballot.
+func TestLateSealKeepsTheRulesOfTheBallot(t *testing.T) {
+	const sponsor = 1
+	code := holdfast.AccessCode{1}
+	forCodes := func(spec *eventspec.Spec) { spec.Phases[0].Audience = eventspec.ForCodes }
+	decidedAt := func(t *testing.T, wallMs int64, next func(*eventspec.Phase)) *shard {
+		s := newBallotShard(t, forCodes, func(spec *eventspec.Spec) { next(&spec.Phases[1]) })
+		second := s.addSecondDate(forCodes, withLaterGeneralSale)
+		s.must(holdfast.OK, &command.PutCodes{Codes: []holdfast.AccessCode{code}, CodeTerms: holdfast.CodeTerms{Phase: 1}})
+		entry := enter(1, holdfast.BallotWish{Count: 2})
+		entry.Code = code
+		s.must(holdfast.OK, entry)
+		s.pass(0, wallMs)
+		s.finishSteps()
+		s.must(holdfast.OK, &command.DrawBallot{Header: second, Secret: holdfast.QueueSecret{1}})
+		s.finishSteps()
+		return s
+	}
+	beforeTheSeal := func(s *shard) string {
+		lines, _, _ := strings.Cut(string(s.ballotRecord()), `{"seal":`)
+		return lines
+	}
+	for name, c := range map[string]struct {
+		next func(*eventspec.Phase)
+		want string
+	}{
+		"for codes":   {func(p *eventspec.Phase) { p.Audience = eventspec.ForCodes }, "offered"},
+		"other seats": {func(p *eventspec.Phase) { p.Allocations = []holdfast.AllocationIndex{sponsor} }, "offered"},
+		// The seats are awarded, but a new hold must keep the limit of the present.
+		"a lower limit": {func(p *eventspec.Phase) { p.SeatsPerPerson = 1 }, "waiting"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onTime := decidedAt(t, ballotClosesMs, c.next)
+			late := decidedAt(t, generalSaleMs, c.next)
+			equal(t, "the record", beforeTheSeal(late), beforeTheSeal(onTime))
+			equal(t, "the winners", late.ballotStatus(1).Ballot.Winners, 1)
+			equal(t, "the state", late.entryStates(1), c.want)
+		})
+	}
+}
+
+func TestSealedHallIsTheFirstRefusalWithACodeToo(t *testing.T) {
+	s := newBallotShard(t)
+	s.addSecondDate(withLaterGeneralSale)
+	hold := wantSeats(1, 0)
+	hold.Code = holdfast.AccessCode{1}
+	s.must(holdfast.OK, &command.PutCodes{
+		Codes:     []holdfast.AccessCode{hold.Code},
+		CodeTerms: holdfast.CodeTerms{Seats: []holdfast.SeatIndex{1}},
+	})
+	s.enterMany(1, rowOfLeft)
+	s.pass(0, generalSaleMs)
+	s.finishSteps()
+	s.must(holdfast.HallSealed, hold)
 }

@@ -95,6 +95,9 @@ func (m *Machine) planSelections(e *event, selections []command.SeatSelection) h
 
 // planAtAnyPrice is planSelections without the highest price of a wish.
 func (m *Machine) planAtAnyPrice(e *event, selections []command.SeatSelection) holdfast.Outcome {
+	if m.needsSealedSeats(e, selections) { // this refusal comes before those of the code
+		return holdfast.HallSealed
+	}
 	p := &m.plan
 	request := seating.Request{Allocation: m.allocationFor(e, p.requested, p.code), Selections: selections,
 		NoOrphans: e.rules.NoOrphans, CurrentUnits: p.before, SkippedTiers: p.skippedTiers,
@@ -117,12 +120,17 @@ func (m *Machine) planAtAnyPrice(e *event, selections []command.SeatSelection) h
 
 // pick is Picker.Pick among the tickets that can still be used.
 func (m *Machine) pick(e *event, request *seating.Request) holdfast.Outcome {
-	if m.state.isSealed(e) && seating.SelectedTickets(request.Selections) > 0 {
+	if m.needsSealedSeats(e, request.Selections) {
 		m.picker.StepsUsed = request.StepsUsed
 		return holdfast.HallSealed
 	}
 	request.EndedTiers = e.spec.EndedTiers(m.saleTimeMs(e))
 	return m.picker.Pick(&e.units, request)
+}
+
+// needsSealedSeats reports whether the selections ask for tickets while a ballot has sealed the hall. Extras stay on sale.
+func (m *Machine) needsSealedSeats(e *event, selections []command.SeatSelection) bool {
+	return m.state.isSealed(e) && seating.SelectedTickets(selections) > 0
 }
 
 // saleTimeMs returns the wall-clock time that decides what the event sells, and at which prices.

@@ -50,12 +50,17 @@ func (m *model) codeUses(e *modelEvent, code holdfast.AccessCode) int {
 	return len(filter(m.holdsInShow(e), func(h *modelHold) bool { return h.code == code }))
 }
 
+func (m *model) codeIsUsedUp(e *modelEvent, code holdfast.AccessCode) bool {
+	most := int(e.codes[code].UsesMax)
+	return most > 0 && m.codeUses(e, code) >= most
+}
+
 // codeOutcome returns OK if the code can be used for another hold.
 func (m *model) codeOutcome(e *modelEvent, code holdfast.AccessCode) holdfast.Outcome {
-	switch most := int(e.codes[code].UsesMax); {
+	switch {
 	case !e.codeIsValid(code):
 		return holdfast.CodeInvalid
-	case most > 0 && m.codeUses(e, code) >= most:
+	case m.codeIsUsedUp(e, code):
 		return holdfast.CodeUsedUp
 	}
 	return holdfast.OK

@@ -86,10 +86,13 @@ func (m *model) seal(b *modelBallot) {
 	for _, x := range b.entries() {
 		x.codeIn = map[*modelEvent]holdfast.AccessCode{}
 		for i, date := range b.sealedDates {
+			present := date.phase
+			date.phase = b.halls[i].phase // the ballot's rules apply, even if the next phase has begun
 			x.excluded = x.excluded || !m.mayHoldMore(date, x)
 			if code, mayBuy := m.accessOf(date, x); mayBuy {
 				x.codeIn[b.halls[i]] = code
 			}
+			date.phase = present
 		}
 	}
 	b.sealedMs = m.wallMs
@@ -158,7 +161,7 @@ func (m *model) allocateSeats(b *modelBallot) {
 		h.event = e
 		isFree := len(filter(h.units, func(u holdfast.SeatIndex) bool { return e.units[u].state != holdfast.Free })) == 0
 		isPossible := e.sale != holdfast.SaleClosed && isFree && e.checkDays(h.units, nil) == holdfast.OK &&
-			m.codeOutcome(e, h.code) != holdfast.CodeUsedUp
+			!m.codeIsUsedUp(e, h.code)
 		if isPossible && m.mayOfferTo(e, x) {
 			x.won = true
 			m.offerToEntry(b, x, h)

@@ -30,6 +30,9 @@ func (m *model) chooseWithout(tooDear []holdfast.TierIndex, h *modelHold, asked 
 	req.ordinary = e.allocationFor(holdfast.Public, code)
 	tickets, extras := splitSelections(selections)
 	req.selections = tickets
+	if len(tickets) > 0 && e.isSealed() {
+		return nil, holdfast.HallSealed
+	}
 	if only := e.codes[code].Seats; len(only) > 0 && len(tickets) > 0 { // any n seats are the code's first free ones
 		named := req.namedSeats()
 		free := filter(only, e.freeFor(req, req.namedSeats()))
