@@ -288,6 +288,9 @@ func (m *model) deduct(p *modelPayment, kind holdfast.LedgerEntryKind, amount in
 	notSent := min(rest, p.unsent())
 	p.ledger.Owed -= notSent
 	p.ledger.ChargebackLoss += rest - notSent
+	if p.order != nil && p.unsent() == 0 { // no later refund is for these tickets
+		p.order.order.unsentTickets = nil
+	}
 	m.bookFor(p, kind, amount)
 	m.closeIfReturned(p)
 	return credit
