@@ -266,7 +266,7 @@ type event struct {
 	dayEnds        holdfast.DayEnds       // spec.DayEnds()
 
 	// termsVersion starts at 1, and rises whenever what buyers may hold can have changed: with the spec, the phase, and
-	// the terms of an access code, on any date of its show. It stops at the largest uint16.
+	// the terms of an access code, on any date of its show. It stops at the largest uint16. For 0 see inPhaseAt.
 	termsVersion uint16
 
 	// otherDates has the indexes in state.events of the other dates of its show, and hasColdDates says whether further
