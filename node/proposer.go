@@ -202,14 +202,16 @@ func (p *proposer) enqueueRead(c chan error) error {
 // or an error. elapsed is the time since the last of them.
 //
 // It returns false if the read should use enqueueRead instead: because this node is not serving, because an entry is
-// due anyway, or because the time in the state, on which some answers depend, is older than a tick.
+// due anyway, or because the time in the state, on which some answers depend, is older than a tick. No answer of the
+// directory depends on that time, so polling an idle directory writes nothing.
 func (p *proposer) beginReadWithoutEntry(c chan error) (term uint64, elapsed time.Duration, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	elapsed = p.stopwatch.SinceLastEntry(p.clock.Monotonic())
 	timeIsOld := max(elapsed, p.clock.Now().Sub(time.UnixMilli(p.lastWallMs))) >= p.tickInterval
+	needsNewTime := timeIsOld && p.shard != holdfast.Directory
 	entryIsDue := p.queue.len() > 0 || len(p.pendingReads) > 0 || p.scheduledChangeDue()
-	if p.checkReady() != nil || !p.serving || p.pausedForTransfer || timeIsOld || entryIsDue {
+	if p.checkReady() != nil || !p.serving || p.pausedForTransfer || needsNewTime || entryIsDue {
 		return 0, 0, false
 	}
 	if last := p.lastUnapplied; last == nil {

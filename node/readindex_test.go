@@ -6,7 +6,9 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/state/directory"
 	"github.com/holdfast-db/holdfast/node"
 )
 
@@ -60,6 +62,30 @@ func TestAReadWithoutAnEntryPromisesNoMoreTimeThanIsLeft(t *testing.T) {
 			if left > want || left < want-20*time.Millisecond {
 				t.Fatalf("%v are left, but the read says %v", want, left)
 			}
+		}
+	})
+}
+
+// Frontends poll the directory. If each poll wrote an entry, an idle shop would sync its disks and store a backup file
+// every two seconds.
+func TestReadsOfAnIdleDirectoryWriteNoEntries(t *testing.T) {
+	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
+		time.Sleep(time.Minute) // until the leaders are balanced, and nothing waits to expire
+		leader := c.awaitLeader(holdfast.Directory)
+		read := func() (holdfast.LogPosition, error) {
+			return c.Nodes[leader].ReadDirectory(t.Context(), false, func(*directory.Machine) {})
+		}
+		first, err := read()
+		if err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(2 * time.Second)
+		if at, err := read(); err != nil || at.Index != first.Index {
+			t.Fatalf("the first read is at index %d, and the next at %d: %v", first.Index, at.Index, err)
+		}
+		c.isolate(leader)
+		if _, err := read(); err == nil {
+			t.Error("a leader without followers answered")
 		}
 	})
 }
