@@ -22,6 +22,8 @@ type Identity struct {
 	dir     string
 	log     *slog.Logger
 	current atomic.Pointer[files]
+	// verified is replaced after each change of current or removals, so it has only tokens that these accept.
+	verified atomic.Pointer[verifiedTokens]
 
 	mu       sync.Mutex
 	conns    map[*conn]struct{} // open connections whose peer has been verified
@@ -46,6 +48,7 @@ func Load(dir string, log *slog.Logger) (*Identity, error) {
 	log = cmp.Or(log, slog.New(slog.DiscardHandler))
 	i := &Identity{dir: dir, log: log, conns: map[*conn]struct{}{}, stop: make(chan struct{})}
 	i.current.Store(first)
+	i.verified.Store(&verifiedTokens{})
 	i.running.Go(i.reloadLoop)
 	return i, nil
 }
@@ -98,7 +101,7 @@ func (i *Identity) reloadLoop() {
 			i.current.Store(next)
 			i.log.Info("loaded new certificate files", "dir", i.dir, "name", next.name, "expires",
 				next.svid.Certificates[0].NotAfter)
-			i.closeUntrusted()
+			i.applyNewTrust()
 		}
 		cert := i.current.Load().svid.Certificates[0]
 		if ExpiresSoon(cert) && time.Since(warnedAt) > time.Hour {
@@ -108,9 +111,10 @@ func (i *Identity) reloadLoop() {
 	}
 }
 
-// closeUntrusted closes each connection whose peer is no longer trusted. An expired certificate alone does
-// not close a connection, because peers renew their certificates without reconnecting.
-func (i *Identity) closeUntrusted() {
+// applyNewTrust forgets the verified tokens, and closes each connection whose peer is no longer trusted. An expired
+// certificate alone does not close a connection, because peers renew their certificates without reconnecting.
+func (i *Identity) applyNewTrust() {
+	i.verified.Store(&verifiedTokens{})
 	i.mu.Lock()
 	open := slices.Collect(maps.Keys(i.conns))
 	i.mu.Unlock()

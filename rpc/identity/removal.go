@@ -56,7 +56,7 @@ func (i *Identity) AddRemovals(removals []holdfast.Removal) {
 	i.removals = after
 	i.mu.Unlock()
 	if !slices.Equal(before, after) {
-		i.closeUntrusted()
+		i.applyNewTrust()
 	}
 }
 

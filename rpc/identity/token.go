@@ -4,10 +4,13 @@ import (
 	"crypto/ecdsa"
 	"crypto/ed25519"
 	"crypto/rsa"
+	"crypto/sha256"
 	"crypto/x509"
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/golang-jwt/jwt/v5"
@@ -65,13 +68,29 @@ type UserToken struct {
 
 // VerifyUser checks a token created by SignUser and returns the user that it identifies. The signer must be one of this
 // cluster's settlement frontends (those that have the payment provider's secret key).
+//
+// Checking the signatures is slow, so a valid token is remembered until it or a certificate expires, or until the
+// certificate files or the removals change.
 func (i *Identity) VerifyUser(token string) (UserToken, error) {
+	verified := i.verified.Load() // first, so that a change during the check also drops its result
+	if user, ok := verified.get(token); ok {
+		return user, nil
+	}
+	user, until, err := i.verifyUser(token)
+	if err == nil {
+		verified.put(token, user, until)
+	}
+	return user, err
+}
+
+// verifyUser is VerifyUser without its memory. until is when the token or the first of the certificates expires.
+func (i *Identity) verifyUser(token string) (_ UserToken, until time.Time, err error) {
 	var claims userClaims
 	var signer Name
+	var certs []*x509.Certificate
 	own := i.current.Load()
-	_, err := jwt.ParseWithClaims(token, &claims, func(t *jwt.Token) (any, error) {
-		certs, err := certsOf(t)
-		if err != nil {
+	_, err = jwt.ParseWithClaims(token, &claims, func(t *jwt.Token) (_ any, err error) {
+		if certs, err = certsOf(t); err != nil {
 			return nil, err
 		}
 		if signer, err = i.Verify(certs, time.Now()); err != nil {
@@ -84,12 +103,52 @@ func (i *Identity) VerifyUser(token string) (UserToken, error) {
 	}, jwt.WithValidMethods([]string{"ES256", "EdDSA", "RS256"}), jwt.WithAudience(own.name.Cluster), jwt.WithExpirationRequired(), jwt.WithIssuedAt(),
 		jwt.WithTimeFunc(time.Now), jwt.WithLeeway(10*time.Second))
 	if err != nil {
-		return UserToken{}, err
+		return UserToken{}, until, err
 	}
 	if claims.Issuer != signer.String() {
-		return UserToken{}, errIncomplete
+		return UserToken{}, until, errIncomplete
 	}
-	return claims.user()
+	until = claims.ExpiresAt.Time
+	for _, cert := range slices.Concat(certs, own.bundle.X509Authorities()) {
+		if cert.NotAfter.Before(until) {
+			until = cert.NotAfter
+		}
+	}
+	user, err := claims.user()
+	return user, until, err
+}
+
+// verifiedTokensMax limits verifiedTokens, which starts anew when it is full.
+const verifiedTokensMax = 4096
+
+// verifiedTokens remembers valid user tokens by their hash. The zero value is ready to use; it is safe for concurrent
+// use.
+type verifiedTokens struct {
+	mu     sync.Mutex
+	byHash map[[sha256.Size]byte]verifiedToken
+}
+
+type verifiedToken struct {
+	user  UserToken
+	until time.Time
+}
+
+func (v *verifiedTokens) get(token string) (UserToken, bool) {
+	hash := sha256.Sum256([]byte(token))
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	known, ok := v.byHash[hash]
+	return known.user, ok && time.Now().Before(known.until)
+}
+
+func (v *verifiedTokens) put(token string, user UserToken, until time.Time) {
+	hash := sha256.Sum256([]byte(token))
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.byHash == nil || len(v.byHash) >= verifiedTokensMax {
+		v.byHash = map[[sha256.Size]byte]verifiedToken{}
+	}
+	v.byHash[hash] = verifiedToken{user, until}
 }
 
 // UnsignedUserToken returns a token for a cluster without certificates, whose nodes trust every local program. A program
