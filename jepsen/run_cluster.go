@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -113,11 +114,11 @@ func (c *clusterRun) shutDown(ctx context.Context, healthy bool) error {
 	if healthy && ctx.Err() == nil && c.cluster.HasBackup() {
 		checkRestored = c.backUp(ctx)
 	}
-	c.verifyArchives()
+	c.verifyArchives(ctx)
 	if err := checkRestored(); err != nil {
-		c.addViolation("", check.Violation{Check: "restore", Message: err.Error()}, "")
+		c.report(ctx, "", "restore", err.Error())
 	}
-	c.reportExits()
+	c.reportExits(ctx)
 	err := c.cluster.Close()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -159,13 +160,13 @@ func (c *clusterRun) runRound(
 	tasks, err := startWorkloads(ctx, env, workloads)
 	if err != nil {
 		close(stopClients)
-		c.addViolation("", check.Violation{Check: "liveness", Message: err.Error()}, "")
+		c.report(ctx, "", "liveness", err.Error())
 		return length, false, nil
 	}
 	now := func() time.Duration { return time.Since(env.Began) }
 	faults, unhealthy := schedule.Run(ctx, now, length-faultFreeEnd)
 	if unhealthy != nil {
-		c.addViolation("", check.Violation{Check: "liveness", Message: unhealthy.Error()}, "")
+		c.report(ctx, "", "liveness", unhealthy.Error())
 	}
 	if len(schedule.Faults) > 0 && now() < length-faultFreeEnd {
 		time.Sleep(faultFreeEnd / 3)
@@ -191,7 +192,7 @@ func (c *clusterRun) runRound(
 		unhealthy = c.shop.Await(recoveryTimeout)
 	}
 	if unhealthy != nil {
-		c.addViolation("", check.Violation{Check: "liveness", Message: unhealthy.Error()}, "")
+		c.report(ctx, "", "liveness", unhealthy.Error())
 		return length, false, nil
 	}
 	return length, true, c.checkRound(ctx, tasks)
@@ -238,7 +239,7 @@ func (c *clusterRun) checkRound(ctx context.Context, tasks []task) error {
 	c.checkSettledTasks(ctx, c.settlingTasks)
 	c.settlingTasks = settling
 	logs, err := c.readLogs(ctx)
-	if err != nil {
+	if err = cmp.Or(ctx.Err(), err); err != nil {
 		return err
 	}
 	return c.historyChecks.start(func() error {
@@ -265,7 +266,20 @@ func (c *clusterRun) checkSettledTasks(ctx context.Context, tasks []task) {
 	reading, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
 	for _, t := range tasks {
-		c.checkHistory(t.env, c.finishTask(reading, t))
+		if h := c.finishTask(reading, t); !interrupted(ctx) {
+			c.checkHistory(t.env, h)
+		}
+	}
+}
+
+// interrupted reports whether the user has ended the run, as opposed to a timeout of ctx.
+func interrupted(ctx context.Context) bool { return errors.Is(ctx.Err(), context.Canceled) }
+
+// report records a violation that was seen on the cluster. After an interrupt it does nothing, because the interrupt
+// itself makes calls fail and processes end.
+func (c *clusterRun) report(ctx context.Context, workloadName, checkName, message string) {
+	if !interrupted(ctx) {
+		c.addViolation(workloadName, check.Violation{Check: checkName, Message: message}, "")
 	}
 }
 
@@ -273,7 +287,7 @@ func (c *clusterRun) checkSettledTasks(ctx context.Context, tasks []task) {
 func (c *clusterRun) finishTask(ctx context.Context, t task) *history.History {
 	h, err := t.job.Finish(ctx)
 	if err != nil {
-		c.addViolation(t.workload.Name, check.Violation{Check: "answers", Message: err.Error()}, "")
+		c.report(ctx, t.workload.Name, "answers", err.Error())
 	}
 	h.Faults = t.faults
 	return h
@@ -312,7 +326,7 @@ func (c *clusterRun) readLogs(ctx context.Context) (map[holdfast.ShardID]cluster
 		at, err := c.compareReplicas(ctx, shard)
 		if err != nil {
 			message := fmt.Sprintf("shard %d: no state hashes: %v", shard, err)
-			c.addViolation("", check.Violation{Check: "liveness", Message: message}, "")
+			c.report(ctx, "", "liveness", message)
 			continue
 		}
 		if logs[shard], err = c.logReaders[shard].Next(at); err != nil {
@@ -334,31 +348,29 @@ func (c *clusterRun) compareReplicas(ctx context.Context, shard holdfast.ShardID
 		if sum != sums[0] {
 			message := fmt.Sprintf("%s has a different state than %s in shard %d at entry %d",
 				localcluster.NodeName(i), localcluster.NodeName(0), shard, at.Index)
-			c.addViolation("", check.Violation{Check: "replicas", Message: message}, "")
+			c.report(ctx, "", "replicas", message)
 		}
 	}
 	return at, err
 }
 
 // verifyArchives replays every member's archive offline, which checks all invariants.
-func (c *clusterRun) verifyArchives() {
+func (c *clusterRun) verifyArchives(ctx context.Context) {
 	for i := range c.cluster.Members() {
 		c.cluster.Stop(i, 10*time.Second)
 		switch err := c.cluster.VerifyArchive(i); {
 		case err != nil && c.target.DamagedArchives[i]:
 			c.log.Info("verify detected the injected damage", "member", localcluster.NodeName(i), "error", err)
 		case err != nil:
-			c.addViolation("", check.Violation{Check: "archive", Message: err.Error()}, "")
+			c.report(ctx, "", "archive", err.Error())
 		}
 	}
 }
 
 // reportExits records a violation for each process that exited unexpectedly.
-func (c *clusterRun) reportExits() {
+func (c *clusterRun) reportExits(ctx context.Context) {
 	for _, e := range c.cluster.Exits() {
-		c.addViolation("",
-			check.Violation{Check: "exit", Message: fmt.Sprintf("%s ended by itself (%s): %s", e.Name, e.Error, e.Log)},
-			"")
+		c.report(ctx, "", "exit", fmt.Sprintf("%s ended by itself (%s): %s", e.Name, e.Error, e.Log))
 	}
 }
 

@@ -3,6 +3,8 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"log/slog"
 	"slices"
 	"strings"
@@ -10,6 +12,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/jepsen/internal/history"
+	"github.com/holdfast-db/holdfast/jepsen/internal/workload"
 )
 
 func TestLongRunNeedsEveryKindOfCommand(t *testing.T) {
@@ -50,4 +54,31 @@ type testLog struct{ t *testing.T }
 func (l testLog) Write(b []byte) (int, error) {
 	l.t.Log(strings.TrimSpace(string(b)))
 	return len(b), nil
+}
+
+// failingJob is a workload whose final state cannot be read.
+type failingJob struct{ beforeFailure func() }
+
+func (failingJob) Wait() {}
+
+func (j failingJob) Finish(context.Context) (*history.History, error) {
+	j.beforeFailure()
+	return &history.History{}, errors.New("no answer")
+}
+
+func TestAnInterruptIsNoViolation(t *testing.T) {
+	for _, interrupt := range []bool{false, true} {
+		r := &runner{options: runOptions{dir: t.TempDir()}, log: slog.New(slog.DiscardHandler), failedChecks: map[string]bool{}}
+		ctx, cancel := context.WithCancel(t.Context())
+		job := failingJob{beforeFailure: func() {}}
+		if interrupt {
+			job.beforeFailure = cancel
+		}
+		c := &clusterRun{runner: r}
+		c.checkSettledTasks(ctx, []task{{job: job, env: &workload.Env{}}})
+		cancel()
+		if judged := r.result.Violations > 0 || r.result.Histories > 0; judged == interrupt {
+			t.Errorf("interrupted: %t; the result is %+v", interrupt, r.result)
+		}
+	}
 }
