@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/cluster/transport"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/store/storage"
 )
@@ -175,13 +176,11 @@ func (n *Node) bootstrapGroups(ctx context.Context) {
 // It also follows the removals of members.
 func (n *Node) watchDirectory(ctx context.Context) {
 	// Also poll, because no signal comes when the list of shards changes through a Raft snapshot.
-	ticker := time.NewTicker(n.cfg.Timing.PeerPoll)
-	defer ticker.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-ticker.C:
+		case <-time.After(timing.UntilTick(n.cfg.Timing.PeerPoll)):
 		case <-n.directoryChanged:
 		}
 		if err := errors.Join(n.saveRemovals(), n.openAddedShards(ctx)); err != nil {

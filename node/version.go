@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/cluster/upgrade"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/store/storage"
 )
 
@@ -39,7 +40,7 @@ func adoptVersion(v *upgrade.Version, m machine) {
 // followClusterVersion runs until ctx ends. Whenever a peer reports a higher cluster version, this node adopts that
 // version and saves it to disk.
 func (n *Node) followClusterVersion(ctx context.Context) {
-	for sleep(ctx, n.cfg.Timing.PeerPoll, nil) == nil {
+	for range timing.Ticks(ctx, n.cfg.Timing.PeerPoll) {
 		own := n.storage.Identity()
 		for _, peer := range n.peers.All() {
 			if peer.Cluster == own.Cluster && peer.RestoreEpoch == own.RestoreEpoch &&

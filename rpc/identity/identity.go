@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
 
 // Identity holds a program's TLS certificate and the certificate authorities that the program trusts. It is safe for
@@ -79,15 +80,13 @@ func ExpiresSoon(cert *x509.Certificate) bool {
 }
 
 func (i *Identity) reloadLoop() {
-	ticker := time.NewTicker(reloadInterval)
-	defer ticker.Stop()
 	var lastErr string
 	var warnedAt time.Time // time of the last warning that the certificate expires soon
 	for {
 		select {
 		case <-i.stop:
 			return
-		case <-ticker.C:
+		case <-time.After(timing.UntilTick(reloadInterval)):
 		}
 		next, err := readFiles(i.dir, i.current.Load())
 		switch {

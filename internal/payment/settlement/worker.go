@@ -307,7 +307,7 @@ func (w *Worker) Run(ctx context.Context) error {
 				}
 			}
 		}
-		interval := shardsInterval
+		interval := timing.UntilTick(shardsInterval)
 		if len(started) == 0 {
 			interval = errorPause
 		}

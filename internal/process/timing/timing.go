@@ -21,17 +21,19 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// Ticks yields once per interval until ctx ends. Like time.Ticker, it drops ticks if the loop's body is slow.
+// UntilTick returns how long a loop with this interval, which must be positive, sleeps before its next turn. That is
+// the interval, shortened so that it ends on a whole second, or on a multiple of an interval below a second. The loops
+// of an idle process then share one wake-up, which costs more than their work (timer coalescing).
+func UntilTick(interval time.Duration) time.Duration {
+	return interval - time.Duration(time.Now().UnixNano())%min(interval, time.Second)
+}
+
+// Ticks yields after each UntilTick(interval), until ctx ends. A slow body of the loop delays the next tick.
 func Ticks(ctx context.Context, interval time.Duration) iter.Seq[time.Time] {
 	return func(yield func(time.Time) bool) {
-		for tick := time.Tick(interval); ; {
-			select {
-			case <-ctx.Done():
+		for Sleep(ctx, UntilTick(interval)) {
+			if !yield(time.Now()) {
 				return
-			case now := <-tick:
-				if !yield(now) {
-					return
-				}
 			}
 		}
 	}

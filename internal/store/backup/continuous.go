@@ -151,7 +151,7 @@ func (s *service) makeBackup(ctx context.Context) error {
 
 func (s *service) copyLog(ctx context.Context) {
 	var loggedAt time.Time // of the last failure that was logged; zero while copying works
-	for timing.Sleep(ctx, s.CopyEvery) {
+	for range timing.Ticks(ctx, s.CopyEvery) {
 		switch err := s.copyNew(ctx); {
 		case ctx.Err() != nil:
 		case err != nil && time.Since(loggedAt) > time.Minute:

@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"sync/atomic"
 	"time"
+
+	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
 
 // A node has to exit if its disk is too full for Raft to write, so it protects itself in two steps. First, when free
@@ -60,13 +62,11 @@ func MonitorSpace(disk Disk, headroomBytes uint64, log *slog.Logger) (*SpaceMoni
 
 func (m *SpaceMonitor) run() {
 	defer close(m.done)
-	ticker := time.NewTicker(spaceCheckInterval)
-	defer ticker.Stop()
 	for {
 		select {
 		case <-m.stop:
 			return
-		case <-ticker.C:
+		case <-time.After(timing.UntilTick(spaceCheckInterval)):
 			if err := m.checkFreeSpace(); err != nil {
 				m.log.Error("cannot read the free disk space", "error", err)
 			}

@@ -43,7 +43,7 @@ type Member struct {
 func (s *Store) RunSync(ctx context.Context, interval time.Duration, members func() []Member) {
 	from := map[string]uint16{} // by member id: the bucket at which the next request starts
 	for pause := syncPause; timing.Sleep(ctx, pause); {
-		pause = interval
+		pause = timing.UntilTick(interval)
 		others := members()
 		complete := len(others) > 0
 		for _, m := range others {

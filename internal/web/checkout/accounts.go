@@ -192,7 +192,7 @@ func (a *Accounts) Run(ctx context.Context) {
 		timing.Sleep(ctx, refreshPause)
 		select {
 		case <-a.refresh:
-		case <-time.After(refreshInterval):
+		case <-time.After(timing.UntilTick(refreshInterval)):
 		case <-ctx.Done():
 		}
 	}

@@ -88,7 +88,7 @@ func (s *Service) Run(ctx context.Context) {
 	defer work.Wait()
 	var payments testPayments
 	defer payments.stop()
-	for timing.Sleep(ctx, pollInterval) {
+	for range timing.Ticks(ctx, pollInterval) {
 		r, err := s.read(ctx)
 		if err != nil {
 			continue // the next poll tries again
