@@ -266,7 +266,8 @@ func (c *clusterRun) checkSettledTasks(ctx context.Context, tasks []task) {
 	reading, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
 	for _, t := range tasks {
-		if h := c.finishTask(reading, t); !interrupted(ctx) {
+		h := c.finishTask(reading, t)
+		if !interrupted(ctx) {
 			c.checkHistory(t.env, h)
 		}
 	}
