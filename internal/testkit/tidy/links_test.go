@@ -12,6 +12,7 @@ import (
 
 // TestLinks checks that every relative link in the docs leads to an existing file, and to a heading if it names one.
 func TestLinks(t *testing.T) {
+	t.Chdir(root)
 	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md"} {
 		pages, err := filepath.Glob(pattern)
 		if len(pages) == 0 {

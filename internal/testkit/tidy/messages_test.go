@@ -61,6 +61,7 @@ func checkMessages(fset *token.FileSet, f *ast.File) (violations []string) {
 }
 
 func TestNoMessageIsMatchedByItsText(t *testing.T) {
+	t.Chdir(root)
 	fset := token.NewFileSet()
 	walkGo(t, func(name, source string) {
 		if strings.HasSuffix(name, "_test.go") || foreignMessages[name] != "" {

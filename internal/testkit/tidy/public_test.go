@@ -13,6 +13,7 @@ import (
 
 // A program outside this module cannot name an internal type, and cannot run an example that imports one.
 func TestOutsidersNeedNoInternalPackage(t *testing.T) {
+	t.Chdir(root)
 	for _, dir := range []string{"client", "client/admin", "client/ballot", "client/clienttest", "client/clienttrace",
 		"client/eventfile", "client/organizer", "client/ticket", "fsm/eventspec", "fsm/view"} {
 		names, _ := filepath.Glob(dir + "/*.go")

@@ -19,12 +19,9 @@ import (
 
 // Each rule is a function that returns a list of violations, so that TestRulesCatchViolations can test it.
 
-func TestMain(m *testing.M) {
-	if err := os.Chdir("../../.."); err != nil {
-		panic(err)
-	}
-	m.Run()
-}
+// root is the module's folder. Each test that reads from it changes to it itself: after a change in TestMain, the go
+// command does not know which files were read, and repeats a cached result although they have changed.
+const root = "../../.."
 
 const module = "github.com/holdfast-db/holdfast"
 
@@ -83,6 +80,7 @@ func checkImports(pkg string, deps []string) (violations []string) {
 }
 
 func TestImports(t *testing.T) {
+	t.Chdir(root)
 	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{join .Deps " "}}`, "./...").Output()
 	must(t, err)
 	var all []string
@@ -201,6 +199,7 @@ func checkLeftovers(name, source string) (violations []string) {
 }
 
 func TestRules(t *testing.T) {
+	t.Chdir(root)
 	fset := token.NewFileSet()
 	documented := map[string]bool{}
 	walkGo(t, func(name, source string) {
@@ -291,6 +290,7 @@ func TestRulesCatchViolations(t *testing.T) {
 }
 
 func TestEachDecisionHasItsOwnNumber(t *testing.T) {
+	t.Chdir(root)
 	names, err := filepath.Glob("docs/decisions/*.md")
 	if err != nil || len(names) == 0 {
 		t.Fatal(names, err)
