@@ -118,7 +118,7 @@ func (c *clusterRun) shutDown(ctx context.Context, healthy bool) error {
 	if err := checkRestored(); err != nil {
 		c.report(ctx, "", "restore", err.Error())
 	}
-	c.reportExits(ctx)
+	c.reportExits()
 	err := c.cluster.Close()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -276,8 +276,8 @@ func (c *clusterRun) checkSettledTasks(ctx context.Context, tasks []task) {
 // interrupted reports whether the user has ended the run, as opposed to a timeout of ctx.
 func interrupted(ctx context.Context) bool { return errors.Is(ctx.Err(), context.Canceled) }
 
-// report records a violation that was seen on the cluster. After an interrupt it does nothing, because the interrupt
-// itself makes calls fail and processes end.
+// report records a violation that shows as a failed call or command. After an interrupt it does nothing, because the
+// interrupt itself makes them fail.
 func (c *clusterRun) report(ctx context.Context, workloadName, checkName, message string) {
 	if !interrupted(ctx) {
 		c.addViolation(workloadName, check.Violation{Check: checkName, Message: message}, "")
@@ -349,7 +349,7 @@ func (c *clusterRun) compareReplicas(ctx context.Context, shard holdfast.ShardID
 		if sum != sums[0] {
 			message := fmt.Sprintf("%s has a different state than %s in shard %d at entry %d",
 				localcluster.NodeName(i), localcluster.NodeName(0), shard, at.Index)
-			c.report(ctx, "", "replicas", message)
+			c.addViolation("", check.Violation{Check: "replicas", Message: message}, "")
 		}
 	}
 	return at, err
@@ -369,9 +369,10 @@ func (c *clusterRun) verifyArchives(ctx context.Context) {
 }
 
 // reportExits records a violation for each process that exited unexpectedly.
-func (c *clusterRun) reportExits(ctx context.Context) {
+func (c *clusterRun) reportExits() {
 	for _, e := range c.cluster.Exits() {
-		c.report(ctx, "", "exit", fmt.Sprintf("%s ended by itself (%s): %s", e.Name, e.Error, e.Log))
+		message := fmt.Sprintf("%s ended by itself (%s): %s", e.Name, e.Error, e.Log)
+		c.addViolation("", check.Violation{Check: "exit", Message: message}, "")
 	}
 }
 
