@@ -202,16 +202,14 @@ func (p *proposer) enqueueRead(c chan error) error {
 // or an error. elapsed is the time since the last of them.
 //
 // It returns false if the read should use enqueueRead instead: because this node is not serving, because an entry is
-// due anyway, or because the time in the state, on which some answers depend, is older than a tick. No answer of the
-// directory depends on that time, so polling an idle directory writes nothing.
+// due anyway, or because the time in the state, on which some answers depend, is older than timeAgeMax.
 func (p *proposer) beginReadWithoutEntry(c chan error) (term uint64, elapsed time.Duration, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	elapsed = p.stopwatch.SinceLastEntry(p.clock.Monotonic())
-	timeIsOld := max(elapsed, p.clock.Now().Sub(time.UnixMilli(p.lastWallMs))) >= p.tickInterval
-	needsNewTime := timeIsOld && p.shard != holdfast.Directory
+	timeIsOld := max(elapsed, p.clock.Now().Sub(time.UnixMilli(p.lastWallMs))) >= p.timeAgeMax()
 	entryIsDue := p.queue.len() > 0 || len(p.pendingReads) > 0 || p.scheduledChangeDue()
-	if p.checkReady() != nil || !p.serving || p.pausedForTransfer || needsNewTime || entryIsDue {
+	if p.checkReady() != nil || !p.serving || p.pausedForTransfer || timeIsOld || entryIsDue {
 		return 0, 0, false
 	}
 	if last := p.lastUnapplied; last == nil {
@@ -222,6 +220,19 @@ func (p *proposer) beginReadWithoutEntry(c chan error) (term uint64, elapsed tim
 		return 0, 0, false
 	}
 	return p.term, elapsed.Truncate(time.Microsecond), true // the unit of the hold clock
+}
+
+// directoryTimeAgeMax is timeAgeMax of the directory. None of its answers depends on the time, and frontends poll it
+// every two seconds. An entry now and then is still needed: on an idle cluster it alone measures the disks, and shows up
+// to when a backup is complete.
+const directoryTimeAgeMax = 10 * time.Second
+
+// timeAgeMax returns the age of the last entry from which a linearizable read writes a new one.
+func (p *proposer) timeAgeMax() time.Duration {
+	if p.shard == holdfast.Directory {
+		return directoryTimeAgeMax
+	}
+	return p.tickInterval
 }
 
 // checkReady returns an error if this node cannot accept batches and reads now. The caller must hold p.mu.

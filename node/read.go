@@ -171,8 +171,8 @@ func movedError(m machine, event holdfast.EventID) error {
 // Linearize waits as a linearizable read does, and returns a context with which reads of this shard do not wait again.
 // They are linearizable for requests that arrived before the call.
 //
-// elapsed is the time that had passed at the call since the shard's hold clock last advanced, at most Timing.Tick. The
-// clock will catch up, so subtract elapsed from any time that the state says is left.
+// elapsed is the time that had passed at the call since the shard's hold clock last advanced, at most Timing.Tick on a
+// shard with events. The clock will catch up, so subtract elapsed from any time that the state says is left.
 func (n *Node) Linearize(ctx context.Context, shard holdfast.ShardID) (_ context.Context, elapsed time.Duration,
 	err error) {
 	g, err := n.group(shard)

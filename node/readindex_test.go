@@ -67,8 +67,9 @@ func TestAReadWithoutAnEntryPromisesNoMoreTimeThanIsLeft(t *testing.T) {
 }
 
 // Frontends poll the directory. If each poll wrote an entry, an idle shop would sync its disks and store a backup file
-// every two seconds.
-func TestReadsOfAnIdleDirectoryWriteNoEntries(t *testing.T) {
+// every two seconds. If none did, one slow write would count against a disk for hours, and the backup would seem to end
+// with the last change.
+func TestReadsOfAnIdleDirectoryWriteAnEntryEveryTenSeconds(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		time.Sleep(time.Minute) // until the leaders are balanced, and nothing waits to expire
 		leader := c.awaitLeader(holdfast.Directory)
@@ -82,6 +83,10 @@ func TestReadsOfAnIdleDirectoryWriteNoEntries(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		if at, err := read(); err != nil || at.Index != first.Index {
 			t.Fatalf("the first read is at index %d, and the next at %d: %v", first.Index, at.Index, err)
+		}
+		time.Sleep(8 * time.Second)
+		if at, err := read(); err != nil || at.Index != first.Index+1 {
+			t.Fatalf("the first read is at index %d, and one ten seconds later at %d: %v", first.Index, at.Index, err)
 		}
 		c.isolate(leader)
 		if _, err := read(); err == nil {

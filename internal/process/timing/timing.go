@@ -22,8 +22,9 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 }
 
 // UntilTick returns how long a loop with this interval, which must be positive, sleeps before its next turn. That is
-// the interval, shortened so that it ends on a whole second, or on a multiple of an interval below a second. The loops
-// of an idle process then share one wake-up, which costs more than their work (timer coalescing).
+// at most the interval: one of whole seconds is shortened to end on a whole second, and one below a second to end on a
+// multiple of itself. The loops of an idle process then share one wake-up, which costs more than their work (timer
+// coalescing).
 func UntilTick(interval time.Duration) time.Duration {
 	return interval - time.Duration(time.Now().UnixNano())%min(interval, time.Second)
 }
