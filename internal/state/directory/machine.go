@@ -57,7 +57,7 @@ type Machine struct {
 
 	index  uint64         // index of the last applied entry; 0 means none
 	clock  holdfast.Clock // the hold clock: elapsed time, summed over all applied entries
-	wallMs int64          // latest wall-clock time of any entry, in Unix ms; only for commands, since reads do not renew it
+	wallMs int64          // latest wall-clock time of any entry, in Unix ms; only for commands: a read may see an old one
 
 	assignments []Assignment            // indexed by event id minus 1; shared with views
 	keys        []holdfast.FrontendKey  // sorted by public key; copied on every change
