@@ -48,8 +48,10 @@ type mailingShop struct {
 
 func newMailingShop(t *testing.T, places int, changes ...func(*sandbox.Config)) *mailingShop {
 	startsProcesses(t)
-	s := &mailingShop{shell: &shell{t: t}, dir: t.TempDir(), mails: mailtest.New(t),
-		http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}}
+	// A pool can have connections that it has never used. The sandbox closes those after 10 s, and a payment that is sent
+	// on one at that moment is not repeated, so the pool must close them first.
+	pool := &http.Transport{MaxIdleConnsPerHost: 64, IdleConnTimeout: 2 * time.Second}
+	s := &mailingShop{shell: &shell{t: t}, dir: t.TempDir(), mails: mailtest.New(t), http: &http.Client{Transport: pool}}
 	s.local, s.client = startCluster(t, localcluster.Config{Dir: s.dir, Nodes: 1})
 	t.Cleanup(s.http.CloseIdleConnections)
 	s.endpoints = strings.Join(s.local.Endpoints(), ",")
