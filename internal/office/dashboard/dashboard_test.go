@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
@@ -96,6 +97,28 @@ var allowed = map[string]string{
 	"POST /date/cancel":                   "owner",
 }
 
+// startRehearsal starts a rehearsal of the gala, and waits until the frontend has copied the event. That happens in the
+// background, and sends commands to the gala's shard.
+func (s *site) startRehearsal(id string) {
+	s.Helper()
+	s.must(conn.Of(s.client).SubmitToDirectory(s.Context(), &command.StartRehearsal{
+		Organization: "acme",
+		Rehearsal:    id,
+		Original:     "gala",
+		Key:          make([]byte, organization.RehearsalKeyBytes),
+		Plan:         organization.RehearsalPlan{Visitors: 100, Machines: 1, ArrivalSeconds: 1, SaleSeconds: 1},
+	}))
+	for range 1000 {
+		running, err := conn.AskDirectory(s.Context(), s.client, query.Rehearsals, query.RehearsalsRequest{Running: true})
+		s.must(err)
+		if len(running) == 1 && len(running[0].Host.Copies) > 0 {
+			return
+		}
+		time.Sleep(50 * time.Millisecond)
+	}
+	s.Fatal("the frontend has not copied the event")
+}
+
 func TestEveryRoleTriesEveryRoute(t *testing.T) {
 	t.Parallel()
 	for _, pattern := range dashboard.Patterns() {
@@ -106,13 +129,7 @@ func TestEveryRoleTriesEveryRoute(t *testing.T) {
 	s := newSite(t)
 	s.as(holdfast.RoleOwner).form(gala+"/edit/details").attach("picture", "a.png", pngOf(4, 3)).send().confirm()
 	values := strings.NewReplacer("{step}", "prices", "{file}", "tickets.csv", "{order}", s.sell(0, 1).String())
-	s.must(conn.Of(s.client).SubmitToDirectory(t.Context(), &command.StartRehearsal{
-		Organization: "acme",
-		Rehearsal:    "rh_1",
-		Original:     "gala",
-		Key:          make([]byte, organization.RehearsalKeyBytes),
-		Plan:         organization.RehearsalPlan{Visitors: 100, Machines: 1, ArrivalSeconds: 1, SaleSeconds: 1},
-	}))
+	s.startRehearsal("rh_1")
 	try := func(b *browser, route string) page {
 		method, path, _ := strings.Cut(values.Replace(route), " ")
 		if method == http.MethodPost {
