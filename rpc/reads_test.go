@@ -364,3 +364,23 @@ func TestReadsAreCountedByName(t *testing.T) {
 		}
 	})
 }
+
+// A client that a follower has told "not found" asks again, linearizably, at the member that it takes for the leader. If
+// that is a follower too, it must say so: its own "not found" would be final.
+func TestFollowersRefuseLinearizableReads(t *testing.T) {
+	inCluster(t, 3, 1, func(t *testing.T, s *served) {
+		event := s.onSale(s.client(), concert(10))
+		time.Sleep(time.Minute) // until the leaders have been spread over the members
+		for _, read := range query.All() {
+			if read == query.ReportLatency.Row {
+				continue // it looks for the queue first, and a frontend reports again a second later
+			}
+			req := validRequest(read, event)
+			follower := (s.leader(holdfast.ShardID(req.GetShard())) + 1) % 3
+			_, err := send(t.Context(), s.conn(s.Endpoints()[follower]), read.Is(query.Paged), req)
+			if answered(err) {
+				t.Errorf("a follower has answered %s: %v", read.Name, err)
+			}
+		}
+	})
+}

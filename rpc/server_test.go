@@ -278,6 +278,33 @@ func TestStatusOfNode(t *testing.T) {
 	})
 }
 
+// laggingStream makes a stale read ask for an event that does not exist. The answer is that of a follower which has not
+// yet heard of a new event.
+type laggingStream struct{ grpc.ClientStream }
+
+func (s laggingStream) SendMsg(m any) error {
+	if read, ok := m.(*api.ReadRequest); ok && read.GetConsistency() == api.Consistency_STALE {
+		read.Event++
+	}
+	return s.ClientStream.SendMsg(m)
+}
+
+func TestWatchFindsAnEventThatFollowersDoNotKnowYet(t *testing.T) {
+	inCluster(t, 3, 1, func(t *testing.T, s *served) {
+		event := s.onSale(s.client(), concert(10))
+		c := s.client(grpc.WithChainStreamInterceptor(func(ctx context.Context, desc *grpc.StreamDesc, cc *grpc.ClientConn,
+			method string, open grpc.Streamer, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+			stream, err := open(ctx, desc, cc, method, opts...)
+			return laggingStream{stream}, err
+		}))
+		must(t, firstError(c.Watch(t.Context(), event, 0)))
+		event.ID++
+		if err := firstError(c.Watch(t.Context(), event, 0)); !errors.Is(err, holdfast.NotFound) {
+			t.Errorf("the watch of an event that the leader does not know either returned %v", err)
+		}
+	})
+}
+
 // When a member shuts down, it must first answer the batches that it has accepted. Its clients must then switch to the
 // other members, and a running Watch must neither miss nor repeat a change.
 func TestClientSurvivesMemberFailure(t *testing.T) {
@@ -291,6 +318,7 @@ func TestClientSurvivesMemberFailure(t *testing.T) {
 		go func() {
 			defer close(watching)
 			revision := holdfast.Revision(0)
+			sawOpening := false
 			for changes, err := range c.Watch(ctx, event, 0) {
 				if err != nil {
 					if ctx.Err() == nil {
@@ -301,7 +329,8 @@ func TestClientSurvivesMemberFailure(t *testing.T) {
 				if n := holdfast.Revision(len(changes.Seats)); n > 0 && changes.Revision != revision+n {
 					t.Errorf("%d changes lead from revision %d to %d", n, revision, changes.Revision)
 				}
-				if revision == 0 {
+				if changes.Sale == holdfast.SaleOpen && !sawOpening {
+					sawOpening = true
 					close(begun)
 				}
 				revision = changes.Revision
@@ -310,8 +339,13 @@ func TestClientSurvivesMemberFailure(t *testing.T) {
 				}
 			}
 		}()
-		// Wait for the watcher's initial state, so that every hold below reaches it as a change.
-		<-begun
+		// A follower may answer the watch before it has opened the sale, which also takes a revision. Wait for that, so that
+		// every later revision is one of the holds below.
+		select {
+		case <-begun:
+		case <-watching:
+			t.Fatal("the watch has ended")
+		}
 		for seat := range holdfast.SeatIndex(8) {
 			if seat == 4 {
 				go s.stop(s.leader(event.Shard))

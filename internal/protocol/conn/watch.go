@@ -2,7 +2,6 @@ package conn
 
 import (
 	"context"
-	"errors"
 	"iter"
 	"math"
 	"time"
@@ -51,7 +50,7 @@ func (c *Conn) Watch(
 				})
 				return
 			}
-			if errors.Is(err, holdfast.NotFound) && w.stale {
+			if ToError(err).Kind == holdfast.NotFound && w.stale {
 				w.stale = false // retry at the leader, because a follower may not know a new event yet
 				continue
 			}
