@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
 
 // This file keeps an idle leader quiet. The Raft library sends each follower up to ten heartbeats per election timeout,
@@ -40,7 +42,7 @@ func (p *heartbeatPacer) await(id raft.ServerID, interval time.Duration, closed 
 	if p.next == nil {
 		p.next = map[raft.ServerID]time.Time{}
 	}
-	p.next[id] = now.Add(interval - time.Duration(now.UnixNano())%interval)
+	p.next[id] = now.Add(interval - timing.SinceMultiple(now, interval))
 }
 
 // repeatFilter recognizes appends that tell a follower nothing new. It is not safe for concurrent use.

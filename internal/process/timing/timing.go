@@ -26,7 +26,12 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 // multiple of itself. The loops of an idle process then share one wake-up, which costs more than their work (timer
 // coalescing).
 func UntilTick(interval time.Duration) time.Duration {
-	return interval - time.Duration(time.Now().UnixNano())%min(interval, time.Second)
+	return interval - SinceMultiple(time.Now(), min(interval, time.Second))
+}
+
+// SinceMultiple returns how long before t the Unix time last was a multiple of period, which must be positive.
+func SinceMultiple(t time.Time, period time.Duration) time.Duration {
+	return time.Duration(t.UnixNano()) % period
 }
 
 // Ticks yields after each UntilTick(interval), until ctx ends. A slow body of the loop delays the next tick.

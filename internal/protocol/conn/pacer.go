@@ -3,6 +3,8 @@ package conn
 import (
 	"sync/atomic"
 	"time"
+
+	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
 
 // pacer decides how long a busy Conn collects requests before it sends them. A batch costs the client and the nodes far
@@ -37,7 +39,7 @@ func (p *pacer) next(now time.Time, intervals int) time.Time {
 	if period <= 0 {
 		return now
 	}
-	return now.Add(period - time.Duration(now.UnixNano())%period)
+	return now.Add(period - timing.SinceMultiple(now, period))
 }
 
 // linger returns how long the leader may hold a batch of commands that has waited for its time. The batches and reads
