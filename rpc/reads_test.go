@@ -288,7 +288,7 @@ func TestReadsUseRequestedConsistency(t *testing.T) {
 				req := validRequest(read, event)
 				req.Consistency = c
 				_, err := send(t.Context(), conn, read.Is(query.Paged), req)
-				want := read != query.Watch.Row && (c == api.Consistency_LINEARIZABLE || read.Is(query.NeverStale))
+				want := c == api.Consistency_LINEARIZABLE || read.Is(query.NeverStale)
 				if redirected := reasonOf(err) == holdfast.NotLeader.String(); redirected != want {
 					t.Errorf("%s, %s, returned %v", read.Name, c, err)
 				}
@@ -360,26 +360,6 @@ func TestReadsAreCountedByName(t *testing.T) {
 		for _, name := range []string{"Reads/seats", "Reads/codes", "Reads/Get"} {
 			if !strings.Contains(counted, " "+name+" ") {
 				t.Errorf("%s is not among%s", name, counted)
-			}
-		}
-	})
-}
-
-// A client that a follower has told "not found" asks again, linearizably, at the member that it takes for the leader. If
-// that is a follower too, it must say so: its own "not found" would be final.
-func TestFollowersRefuseLinearizableReads(t *testing.T) {
-	inCluster(t, 3, 1, func(t *testing.T, s *served) {
-		event := s.onSale(s.client(), concert(10))
-		time.Sleep(time.Minute) // until the leaders have been spread over the members
-		for _, read := range query.All() {
-			if read == query.ReportLatency.Row {
-				continue // it looks for the queue first, and a frontend reports again a second later
-			}
-			req := validRequest(read, event)
-			follower := (s.leader(holdfast.ShardID(req.GetShard())) + 1) % 3
-			_, err := send(t.Context(), s.conn(s.Endpoints()[follower]), read.Is(query.Paged), req)
-			if answered(err) {
-				t.Errorf("a follower has answered %s: %v", read.Name, err)
 			}
 		}
 	})
