@@ -35,6 +35,29 @@ func TestWritesResumeSoonAfterLeaderCrash(t *testing.T) {
 	})
 }
 
+// A follower that has fallen behind is needed for the majority as soon as the other one dies. Sales then wait until it
+// has caught up, so that must not depend on further commands.
+func TestWritesResumeSoonWithAFollowerThatWasBehind(t *testing.T) {
+	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
+		const missed = 400
+		event, shard := c.event("one", 1000, eventspec.HoldRules{ManyOpenHolds: true, SeatsPerBuyer: 1000})
+		leader := c.awaitLeader(shard)
+		slow := (leader + 1) % 3
+		fast := (leader + 2) % 3
+		c.Disks[slow].SetFaults(memcluster.Faults{SyncTime: 100 * time.Millisecond})
+		for seat := range holdfast.SeatIndex(missed) {
+			c.expect(holdfast.OK, shard, c.hold(shard, event, 1, seat))
+		}
+		c.Disks[slow].SetFaults(memcluster.Faults{})
+		c.Kill(fast)
+		died := time.Now()
+		c.expect(holdfast.OK, shard, c.hold(shard, event, 1, missed))
+		if gap := time.Since(died); gap > time.Second {
+			t.Errorf("the next claim was acknowledged after %v", gap)
+		}
+	})
+}
+
 // An election must start soon after the election timeout has passed. Without holdfast's help, the Raft library checks
 // for a missing leader so rarely that a failover took more than 600 ms.
 func TestElectionStartsAfterElectionTimeout(t *testing.T) {

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"errors"
 	"sync"
 	"time"
 
@@ -59,13 +60,30 @@ func (p *pipeline) forward() {
 	}
 }
 
+// errBehind makes the Raft library leave the pipeline, and send one append after the other until the follower has caught
+// up. In a pipeline, it sends one append for each new entry or CommitTimeout, however far the follower is behind. A
+// leader that needs this follower for its majority writes no new entries, so it would wait for seconds.
+var errBehind = errors.New("the follower has fallen behind, and catches up without the pipeline")
+
+// appendsBehindMax is how many more appends a follower may need to get all committed entries, and stay in the pipeline.
+const appendsBehindMax = 2
+
+// isBehind reports whether more than appendsBehindMax appends of r's size must follow r to reach the commit index.
+func isBehind(r *raft.AppendEntriesRequest) bool {
+	size := uint64(len(r.Entries))
+	return size > 0 && r.PrevLogEntry+size*(1+appendsBehindMax) < r.LeaderCommitIndex
+}
+
 // AppendEntries sends an append, unless it only repeats the last one. It then returns no future; the Raft library reads
-// futures only from Consumer.
+// futures only from Consumer. It fails if the follower has fallen behind: see errBehind.
 func (p *pipeline) AppendEntries(
 	args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
 ) (raft.AppendFuture, error) {
 	if p.muted() {
 		return nil, errMuted
+	}
+	if isBehind(args) {
+		return nil, errBehind
 	}
 	if p.repeats.skip(args) {
 		return nil, nil
