@@ -163,7 +163,7 @@ func TestADateGetsItsOwnPriceInTheForm(t *testing.T) {
 	owner := s.as(holdfast.RoleOwner)
 	addDates(owner)
 	owner.form("/dashboard/events/gala/edit/details").send("dates["+secondDate+"].price.stalls", "40").
-		is(200, secondDate+" › Price categories › stalls › Price").confirm()
+		is(200, "Dates › Wednesday, 13 March 2041, 19:30 › Price categories › stalls › Price").confirm()
 	owner.form("/dashboard/events/gala/edit/prices").send("tiers[stalls].price", "30").confirm()
 	for name, want := range map[string]int64{"gala": 30_00, secondDate: 40_00} {
 		if got := s.named(name).Spec.Tiers[0].PriceMinor; got != want {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
 
 	"go.yaml.in/yaml/v3"
@@ -16,6 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
@@ -259,7 +260,7 @@ func (req *request) apply(file eventfile.File, version uint32, always bool) (*re
 				{Field: "Places", Before: count(before.Capacity()), After: count(file.Spec.Capacity())},
 			}
 		}
-		r.listChanges(plan.Changes)
+		r.listChanges(req.wording(&file).Changes(plan.Changes))
 		return r, nil
 	}
 	updated, err := organizer.UpdateEvent.Call(req.Context(), req.caller(), organizer.EventUpdate{
@@ -301,9 +302,30 @@ func (req *request) refusalOf(plan *organizer.Plan) error {
 	return &apierror.Error{Status: http.StatusConflict, Field: plan.Field, Message: message}
 }
 
-// detail matches the fields that are too many and too small to list one by one.
-var detail = regexp.MustCompile(
-	`^(shapes|picture|sections\[.*?\]\.rows|allocations\[.*?\]\.seats|checkout\.promos)[.\[].*`)
+// wording returns the names for a table of a file's changes. A date is called by its start before the change.
+func (req *request) wording(file *eventfile.File) eventform.Wording {
+	w := eventform.Wording{TimeZone: file.Spec.TimeZone.Name, Dates: map[string]string{}, Account: req.accountByID}
+	for _, date := range file.Dates {
+		w.Dates[date.Name] = locale.English.Date(timezone.In(date.Starts.UnixMs, w.TimeZone))
+	}
+	for _, date := range req.Dates {
+		if spec := &date.Event.Spec; spec.Details.Starts.IsSet() {
+			w.Dates[spec.Name] = locale.English.Date(timezone.In(spec.Details.Starts.UnixMs, spec.TimeZone.Name))
+		}
+	}
+	return w
+}
+
+// accountByID returns what the pages call a payment account.
+func (req *request) accountByID(id string) string {
+	accounts, _ := req.paymentAccounts(req.User.Organization) // after an error, the end of the id names the account
+	for _, account := range accounts {
+		if account.Value == id {
+			return account.Text
+		}
+	}
+	return req.AccountName(organizer.PaymentAccount{Account: id})
+}
 
 func (r *review) listChanges(all []organizer.Difference) {
 	const (
@@ -314,23 +336,13 @@ func (r *review) listChanges(all []organizer.Difference) {
 		if characters := []rune(text); len(characters) > charactersMax {
 			return string(characters[:charactersMax]) + "…"
 		}
-		return cmp.Or(map[string]string{"": "–", "true": "yes"}[text], text)
+		return text
 	}
-	for _, c := range all {
-		if field := detail.ReplaceAllString(c.Field, "$1"); field != c.Field {
-			c = organizer.Difference{Field: field, Before: " ", After: "changed"}
-		}
-		c = organizer.Difference{
-			Field:  capitalize(eventform.Label(c.Field)),
-			Before: short(c.Before),
-			After:  short(c.After),
-		}
-		if !slices.Contains(r.Changes, c) && len(r.Changes) < listedMax {
-			r.Changes = append(r.Changes, c)
-		} else if !slices.Contains(r.Changes, c) {
-			r.More++
-		}
+	listed := min(len(all), listedMax)
+	for _, c := range all[:listed] {
+		r.Changes = append(r.Changes, organizer.Difference{Field: c.Field, Before: short(c.Before), After: short(c.After)})
 	}
+	r.More = len(all) - listed
 }
 
 // paymentAccounts returns the accounts that the events of one of the person's organizations may name.

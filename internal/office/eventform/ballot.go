@@ -10,7 +10,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
-const ballotKey = "ballot"
+const (
+	ballotKey = "ballot"
+
+	publicRandomness = "Public randomness (drand)"
+	ownRandomness    = "This site's own randomness"
+)
 
 var ballotFields = []field{
 	{key: ballotKey, label: "As a ballot: people enter a wish, and a draw gives out the seats", kind: tick, width: 12,
@@ -20,7 +25,7 @@ var ballotFields = []field{
 	{key: "ballot.pay_within", label: "Winners pay within", kind: hours, width: 6,
 		example: strconv.Itoa(eventspec.BallotPayWithinMsDefault / hourMs), hint: "Unpaid seats go to the next entries."},
 	{key: "ballot.beacon", label: "The order comes from", kind: choice, width: 6,
-		options: options("", "Public randomness (drand)", string(eventfile.BeaconNone), "This site's own randomness"),
+		options: options("", publicRandomness, string(eventfile.BeaconNone), ownRandomness),
 		hint:    "Only with public randomness can anyone check that the order is random."},
 	{key: "ballot.draw_after", label: "The draw follows the close after", kind: minutes, width: 6, example: "Default",
 		hint: "Nothing can be sold meanwhile. Empty: 5 minutes with public randomness, else at once."},

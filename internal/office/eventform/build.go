@@ -222,38 +222,3 @@ func nameEntries(path string, file object) string {
 	}
 	return path
 }
-
-// Label returns the forms' words for a path of the event file: tiers[Stalls].price becomes "Price categories › Stalls ›
-// Price". It keeps the parts that no form has.
-func Label(path string) string {
-	list, rest, inList := strings.Cut(path, "[")
-	entry, key, _ := strings.Cut(rest, "]")
-	key = strings.TrimPrefix(key, ".")
-	if !inList {
-		key = path
-	}
-	for _, step := range append(slices.Clip(Steps), Website) {
-		for _, g := range step.groups {
-			i := slices.IndexFunc(g.fields, func(x field) bool { return x.key == key })
-			switch {
-			case g.list == "" && !inList && i >= 0:
-				return g.fields[i].label
-			case g.list == path:
-				return g.title
-			case g.list == list && inList:
-				if i >= 0 {
-					key = g.fields[i].label
-				} else if key == "price" {
-					key = "Price"
-				} else if list == "dates" {
-					key = Label(key)
-				} else if step, ok := strings.CutPrefix(key, "steps["); ok {
-					entry = entry + " › " + strings.Replace(strings.TrimSuffix(step, "]"), "].", " › ", 1)
-					key = ""
-				}
-				return strings.TrimSuffix(g.title+" › "+entry+" › "+strings.TrimPrefix(key, typePrices), " › ")
-			}
-		}
-	}
-	return path
-}

@@ -77,7 +77,10 @@ const (
 	// anyName is the stand-in for names that must differ within a list.
 	anyName    = "\x00"
 	pictureKey = "picture"
+	accountKey = "checkout.account"
 	hourMs     = 3_600_000
+
+	inputTimeLayout = "2006-01-02T15:04"
 )
 
 // show returns the text of an input for a value of the event file, which may be nil.
@@ -111,7 +114,7 @@ func (k kind) show(value any, zone string) string {
 		}
 	case dateTime:
 		if t, err := time.Parse(time.RFC3339, s); err == nil {
-			return timezone.In(t.UnixMilli(), zone).Format("2006-01-02T15:04")
+			return timezone.In(t.UnixMilli(), zone).Format(inputTimeLayout)
 		}
 		return strings.Replace(s, " ", "T", 1)
 	}

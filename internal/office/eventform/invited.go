@@ -22,8 +22,7 @@ const (
 func hasInvited(_ *Form, phase object) bool { return len(phase.list("audience")) > 0 }
 
 func countInvited(_ *Form, phase object) string {
-	n := len(phase.list("audience"))
-	return fmt.Sprintf("%d address%s. The shop keeps only their fingerprints.", n, map[bool]string{true: "es"}[n != 1])
+	return plural(len(phase.list("audience")), "address", "addresses") + ". The shop keeps only their fingerprints."
 }
 
 func editPhases(f *Form, file object) {

@@ -60,6 +60,9 @@ type field struct {
 	standIn string
 	// get, if set, returns the value of a field that is not in the file. The step's edit or finish reads its input.
 	get func(f *Form, entry object) string
+	// summarized is true if a table of changes says only that the setting has changed, because its values are too many
+	// or mean nothing to a reader.
+	summarized bool
 }
 
 // Steps are the pages that edit an existing event, in the order in which a new one is set up.
@@ -202,7 +205,7 @@ var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edi
 	},
 	{title: "Payment", fields: []field{
 		currency,
-		{key: "checkout.account", label: "Account", kind: choice, options: accounts, standIn: "acct"},
+		{key: accountKey, label: "Account", kind: choice, options: accounts, standIn: "acct"},
 		{key: "checkout.mode", label: "Mode", kind: choice, standIn: "test",
 			options: options("", "No payments", "test", "Test: no money moves", "live", "Live")},
 		{key: "checkout.invoices", label: "Staff can sell by invoice", kind: tick, width: 12},

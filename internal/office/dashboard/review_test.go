@@ -1,0 +1,59 @@
+package dashboard_test
+
+import (
+	"html"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var changeRow = regexp.MustCompile(`<tr><td>([^<]*)<td class="note">([^<]*)<td>([^<]*)`)
+
+// lists checks that the table "What this changes" has exactly these rows, each written as "setting | now | after".
+func (f *form) lists(want ...string) *form {
+	f.Helper()
+	var got []string
+	for _, row := range changeRow.FindAllStringSubmatch(f.is(200, "What this changes").text, -1) {
+		got = append(got, html.UnescapeString(strings.Join(row[1:], " | ")))
+	}
+	if !slices.Equal(got, want) {
+		f.Errorf("the page lists\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+	return f
+}
+
+func TestChangesAreListedInTheWordsOfTheForms(t *testing.T) {
+	b := newHamlet(t)
+	b.form(hamlet+"/edit/publish").send().is(200, "The event is published")
+
+	b.form(hamlet+"/edit/checkout").send("rules.hold_ttl", "7", "transfers.enabled", "yes", "resale.enabled", "yes").lists(
+		"Seats are held for | – | 7 minutes",
+		"People can pass a ticket on to a friend | No | Yes",
+		"Buyers can return tickets for resale | No | Yes")
+	b.form(hamlet+"/edit/details").send("doors", "2041-03-14T18:45", "title", "true").lists(
+		"Title | Hamlet | true",
+		"Doors open | – | Thursday, 14 March 2041, 18:45")
+	b.form(hamlet+"/edit/prices").send("add", "price_steps").send("checkout.tax.percent", "7",
+		"price_steps[#1].name", "Early", "price_steps[#1].tier", "Stalls", "price_steps[#1].price", "30",
+		"price_steps[#1].seats", "50").lists(
+		"Price categories › Stalls › Early bird prices › Early |  | Added",
+		"Price categories › Stalls › Early bird prices › Early › Price | – | 30.00",
+		"Price categories › Stalls › Early bird prices › Early › Or after this many seats | – | 50",
+		"Tax rate | – | 7 %")
+
+	b.form(hamlet+"/edit/phases").send("add", "phases").send("phases[#1].name", "Friends",
+		"phases[#1].opens", "2041-01-10T10:00", "phases[#1].audience", "invited",
+		"phases[#1].invite", "ann@example.org bob@example.org").lists(
+		"Buyers identify themselves | Not at all | With a link in a mail",
+		"Phases › Friends |  | Added",
+		"Phases › Friends › Opens | – | Thursday, 10 January 2041, 10:00",
+		"Phases › Friends › Who may buy | – | 2 invited mail addresses").confirm()
+	b.form(hamlet+"/edit/phases").send("phases[Friends].audience", "").lists(
+		"Phases › Friends › Who may buy | 2 invited mail addresses | Everyone")
+	b.form(hamlet+"/edit/phases").send("phases[Friends].remove", "on").lists(
+		"Phases › Friends |  | Removed or renamed")
+	b.form(hamlet+"/edit/details").send("venue.time_zone", "America/New_York").lists(
+		"Time zone | Europe/London | America/New York",
+		"Times |  | The same on the venue's clock, but earlier or later elsewhere")
+}

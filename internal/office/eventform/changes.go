@@ -1,0 +1,145 @@
+package eventform
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+)
+
+// This file puts the changes of a plan into the forms' words.
+
+// Wording has the names that a plan's changes lack. Its zero value works.
+type Wording struct {
+	TimeZone string              // of the venue
+	Dates    map[string]string   // what to call each date of a show, by its name
+	Account  func(string) string // what to call a payment account, by its id; may be nil
+}
+
+const notSet = "–"
+
+// Changes returns the rows of a table of changes: each with the label of its setting as its Field, and with values as the
+// forms show them. Several changes can become one row, which has no Before and says what happened in After.
+func (w Wording) Changes(all []organizer.Difference) (rows []organizer.Difference) {
+	names := map[string]organizer.Difference{} // by the path of an entry that comes or goes
+	for _, c := range all {
+		if entry := entryOf(c.Field); entry != "" && c.Field == entry+".name" {
+			names[entry] = c
+		}
+	}
+	listed := map[organizer.Difference]bool{}
+	for _, c := range all {
+		row := w.row(c, names)
+		if !listed[row] {
+			listed[row] = true
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}
+
+// entryOf returns the path of the innermost entry of a list that a path leads through, or "".
+func entryOf(path string) string { return path[:strings.LastIndex(path, "].")+1] }
+
+// movedTime matches how a plan writes a local time that stays, but means another instant.
+var movedTime = regexp.MustCompile(` in \S* = \S+$`)
+
+func (w Wording) row(c organizer.Difference, names map[string]organizer.Difference) organizer.Difference {
+	for entry := entryOf(c.Field); entry != ""; entry = entryOf(entry) {
+		if names[entry].Before != "" {
+			return organizer.Difference{Field: Label(w.nameDate(entry)), After: "Removed or renamed"}
+		}
+	}
+	entry := entryOf(c.Field)
+	name, isAdded := names[entry]
+	x := settingAt(w.nameDate(c.Field))
+	switch {
+	case c == name, x.summarized && isAdded:
+		return organizer.Difference{Field: Label(w.nameDate(entry)), After: "Added"}
+	case x.summarized:
+		return organizer.Difference{Field: x.label, After: "Changed"}
+	case x.kind == dateTime && movedTime.MatchString(c.After):
+		return organizer.Difference{Field: "Times", After: "The same on the venue's clock, but earlier or later elsewhere"}
+	case isAdded:
+		return organizer.Difference{Field: x.label, Before: notSet, After: w.value(x, c.After)}
+	}
+	return organizer.Difference{Field: x.label, Before: w.value(x, c.Before), After: w.value(x, c.After)}
+}
+
+// nameDate replaces the name of the date with which a path begins, if it does.
+func (w Wording) nameDate(path string) string {
+	rest, isDate := strings.CutPrefix(path, "dates[")
+	if !isDate {
+		return path
+	}
+	name, rest, _ := strings.Cut(rest, "]")
+	return rowName("dates", cmp.Or(w.Dates[name], name)) + rest
+}
+
+// value returns the words for a field's value in the event file. It keeps a value that it does not know.
+func (w Wording) value(x field, value string) string {
+	if text, ok := optionText(x, value); ok {
+		return text
+	}
+	switch {
+	case x.kind == tick && value == "true":
+		return "Yes"
+	case x.kind == tick:
+		return "No"
+	case value == "":
+		return notSet
+	case x.key == accountKey && w.Account != nil:
+		return w.Account(value)
+	case x.kind == percent:
+		return value + " %"
+	case x.kind == audience:
+		return plural(strings.Count(value, ",")+1, "invited mail address", "invited mail addresses")
+	case x.kind == minutes, x.kind == hours:
+		return periodInWords(value)
+	case x.kind == dateTime:
+		if t, err := time.Parse(inputTimeLayout, dateTime.show(value, w.TimeZone)); err == nil {
+			return locale.English.Date(t)
+		}
+	}
+	return value
+}
+
+func optionText(x field, value string) (string, bool) {
+	isMissing := value == "" && x.standIn != "" // then the empty option is a prompt, not a default
+	if x.options == nil || isMissing {
+		return "", false
+	}
+	all := x.options(&Form{})
+	i := slices.IndexFunc(all, func(o Option) bool { return o.Value == value })
+	if i < 0 {
+		return "", false
+	}
+	return all[i].Text, true
+}
+
+// periodInWords writes a time span in the largest unit that needs no rounding.
+func periodInWords(value string) string {
+	ms, err := eventfile.Period(value).Milliseconds()
+	switch {
+	case err != nil:
+		return value
+	case ms%hourMs == 0 && ms > 0:
+		return plural(int(ms/hourMs), "hour", "hours")
+	case ms%60_000 == 0:
+		return plural(int(ms/60_000), "minute", "minutes")
+	}
+	return plural(float64(ms)/1000, "second", "seconds")
+}
+
+func plural[N int | float64](n N, one, many string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return fmt.Sprint(n, " ", many)
+}

@@ -1,0 +1,120 @@
+package eventform
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/holdfast-db/holdfast/client/eventfile"
+)
+
+// This file finds the forms' words for a path of the event file.
+
+// Label returns the forms' words for a path of the event file: tiers[Stalls].price becomes "Price categories › Stalls ›
+// Price". It keeps a part that event files do not have.
+func Label(path string) string { return settingAt(path).label }
+
+// settingAt returns the field at a path. Its label begins with the lists and entries on the way.
+func settingAt(path string) field { return settingIn("", path) }
+
+// settingIn is settingAt inside of a list's entry. parent is the path to it without entries, such as "tiers.steps.".
+func settingIn(parent, path string) field {
+	if priceType, ok := strings.CutPrefix(path, typePrices); ok {
+		return field{label: priceType, kind: price}
+	}
+	key, rest, isList := strings.Cut(path, "[")
+	x := settings()[inFile(parent+key)]
+	x.label = cmp.Or(x.label, key)
+	if !isList || x.summarized {
+		return x
+	}
+	entry, rest, goesOn := strings.Cut(rest, "].")
+	if !goesOn {
+		x.label += " › " + strings.TrimSuffix(entry, "]")
+		return x
+	}
+	inner := settingIn(strings.TrimPrefix(parent+key+".", "dates."), rest) // a date has the settings of an event
+	inner.label = x.label + " › " + entry + " › " + inner.label
+	return inner
+}
+
+// inFile returns a path as the event file has it. The form and the cluster keep the price steps of all tiers in one list.
+func inFile(path string) string { return strings.Replace(path, priceSteps, "tiers.steps", 1) }
+
+// settings has the fields and lists of the event file by their paths without entries, such as phases.ballot.closes.
+var settings = sync.OnceValue(func() map[string]field {
+	all := map[string]field{}
+	for _, step := range append(slices.Clip(Steps), Website) {
+		for _, g := range step.groups {
+			prefix := ""
+			if list := inFile(g.list); list != "" {
+				all[list] = field{label: g.title}
+				prefix = list + "."
+			}
+			for _, x := range g.fields {
+				all[prefix+x.key] = x
+			}
+		}
+	}
+	maps.Copy(all, otherSettings)
+	return all
+})
+
+// otherSettings are those that no form has, or that need other words outside of their form.
+var otherSettings = map[string]field{
+	"name":             {label: "Address in the shop"},
+	"organization":     {label: "Organization"},
+	"show":             {label: "Show"},
+	"description_file": {label: "Description"},
+	"picture.sha256":   {label: "Picture", summarized: true},
+	"picture.width":    {label: "Picture", summarized: true},
+	"picture.height":   {label: "Picture", summarized: true},
+	"dates":            {label: "Dates"},
+	"skip_defaults":    {label: "Defaults that do not apply"},
+	"notify":           {label: "Notifications", kind: tick},
+
+	"venue.plan":           {label: "Seating plan"},
+	"shapes":               {label: "Drawing of the hall", summarized: true},
+	"sections.names":       {label: "Names"},
+	"sections.rows":        {label: "Rows", summarized: true},
+	"sections.at":          {label: "Place in the drawing", summarized: true},
+	"sections.turn":        {label: "Place in the drawing", summarized: true},
+	"sections.radius":      {label: "Place in the drawing", summarized: true},
+	"allocations.seats":    {label: "Seats", summarized: true},
+	"accessible.per_order": {label: "Wheelchair spaces per order"},
+	"accessible.release": {label: "Anyone can buy wheelchair spaces", kind: choice,
+		options: options("", "When the house is sold out", "section", "When their section is sold out",
+			"tier", "When their price category is sold out", "never", "Never")},
+
+	"prices":             {label: "Own prices"},
+	"tiers.price":        {label: "Price"},
+	"tiers.price_minor":  {label: "Price"},
+	"tiers.prices":       {label: "Prices"},
+	"tiers.steps.price":  {label: "Price"},
+	"tiers.steps.prices": {label: "Prices"},
+	"checkout.fees.name": {label: "Name of the fees"},
+	"checkout.least":     {label: "Smallest payment"},
+	"checkout.pay_again": {label: "Time to pay an unpaid order", kind: minutes},
+	"checkout.at_once":   {label: "Time for a payment that is charged at once", kind: minutes},
+	"checkout.promos":    {label: "Promotion codes", summarized: true},
+
+	"rules.pay_window":      {label: "Time to pay", kind: minutes},
+	"rules.extension":       {label: "More time on request", kind: minutes},
+	"rules.cool_down":       {label: "Wait after held seats have expired", kind: minutes},
+	"rules.many_open_holds": {label: "Buyers can hold seats for several orders", kind: tick},
+	"waitlist.offer":        {label: "Time to take an offer from the waitlist", kind: minutes},
+
+	"queue":                 {label: "Waiting room"},
+	"queue.idle":            {label: "Inactive buyers lose their turn after", kind: minutes},
+	"queue.call":            {label: "Time to come when it is one's turn", kind: minutes},
+	"queue.offer":           {label: "Time to take an offer without a mail", kind: minutes},
+	"queue.beacon.network":  {label: "The waiting room's order comes from", kind: choice, options: beacons},
+	"queue.beacon.fallback": {label: "Longest wait for public randomness", kind: minutes},
+	"phases.join_before":    {label: "The waiting room opens earlier by", kind: minutes},
+	"phases.ballot":         {label: "Ballot"},
+	"phases.ballot.beacon":  {label: "The order comes from", kind: choice, options: beacons},
+}
+
+var beacons = options(string(eventfile.BeaconQuicknet), publicRandomness, string(eventfile.BeaconNone), ownRandomness)
