@@ -222,7 +222,7 @@ func TestStreamShowsSalesAndAlerts(t *testing.T) {
 	}
 	stream.streamUntil("Mails refused: 1")
 	support := s.as(holdfast.RoleSupport)
-	support.get(support.get(gala).find(`href="([^"]+)">Order …`)).want(200, "juergen@example.org")
+	support.get(support.get(gala).find(`href="([^"]+)">Show the order`)).want(200, "juergen@example.org")
 }
 
 func TestControls(t *testing.T) {

@@ -202,7 +202,7 @@ func TestAMovedTicketIsCalledSoAtItsOldDoorAndIsNotPromisedAReturn(t *testing.T)
 	owner := s.as(holdfast.RoleOwner)
 	addDates(owner)
 	payer, moved := s.moveSecondTicket(owner)
-	code := owner.get(payer).find(`<strong>(\w+)</strong> · <code>ord_`)
+	code := owner.get(payer).find(`<br><strong>(\w+)</strong>`)
 	scan := strings.NewReader(`{"ticket": "` + code + `-2", "door": "North"}`)
 	owner.read(owner.http.Post(s.url+"/dashboard/api/events/gala/scans", "application/json", scan)).want(200, `"verdict":"moved"`)
 

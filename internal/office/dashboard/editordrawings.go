@@ -23,8 +23,9 @@ func classOf(kind int) string { return fmt.Sprint("heat", colourOf(kind)) }
 
 type hallPreview struct {
 	*drawing
-	Capacity int
-	Legend   []legendEntry
+	Capacity  int
+	Legend    []legendEntry
+	DayLimits []string // the days of a festival that have a capacity, each with it
 }
 
 // previewHall draws the hall of an event as it is written, with a colour for each tier.
@@ -44,6 +45,11 @@ func previewHall(spec *eventspec.Spec) *hallPreview {
 			price := locale.English.Money(holdfast.Money{AmountMinor: t.PriceMinor, Currency: spec.Currency})
 			p.Legend = append(p.Legend,
 				legendEntry{classOf(i), fmt.Sprintf("%s: %s at %s", t.Name, count(places[i]), price)})
+		}
+	}
+	for _, day := range spec.Days {
+		if day.Capacity > 0 {
+			p.DayLimits = append(p.DayLimits, day.Name+" "+count(int(day.Capacity)))
 		}
 	}
 	return p

@@ -68,7 +68,11 @@ func (d *Dashboard) publishPage(req *request) error {
 		if r.Check == "payment account" && r.Problem != "" {
 			r.Problem = "buyers could not pay: choose an account and a mode in which this site takes money"
 		}
-		page.Checks = append(page.Checks, check{r.Check, r.Problem, r.Advice, checkSteps[r.Check]})
+		step := checkSteps[r.Check]
+		if r.Check == "times" && req.Event.Spec.IsOver(d.Staff.Now().UnixMilli()) {
+			step = eventform.Details
+		}
+		page.Checks = append(page.Checks, check{r.Check, r.Problem, r.Advice, step})
 	}
 	return req.render("publish", page)
 }

@@ -222,7 +222,6 @@ func checkPrinting(ctx context.Context, c *client.Client, s *eventspec.Spec) str
 }
 
 // MailServer checks that the mail server is reachable and accepts the password.
-// MailServer is the check that signs in to the mail server.
 func MailServer(ctx context.Context, sender mail.Sender) Result {
 	r := Result{Check: "mail server"}
 	if server, ok := sender.(*mail.SMTP); ok {

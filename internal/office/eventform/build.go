@@ -180,7 +180,7 @@ func (f *Form) writeRow(r row, into object, at string, skipped map[string]bool) 
 		f.written[at+strings.Join(path, ".")] = name
 		switch {
 		case skipped[name] && x.standIn == anyName:
-			into.set(path, "entry-"+ShortName(at))
+			into.set(path, fmt.Sprint("number-", r.number)) // messages about its other fields show this name
 		case skipped[name]:
 			into.set(path, x.kind.parse(x.standIn))
 		case value != f.saved[name]:

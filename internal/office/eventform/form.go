@@ -98,6 +98,7 @@ func rowName(list, id string) string { return list + "[" + id + "]" }
 // row is one entry of a group's list, or all of a group that has no list.
 type row struct {
 	id, name, prefix string // empty without a list
+	number           int    // position in the form, from 1
 	index            int    // position in the stored list, or -1
 	entry            object // nil unless the row is stored
 	values           object // where the fields' stored values are
@@ -110,7 +111,7 @@ func (f *Form) rowsOf(g group) (rows []row) {
 		all = slices.Concat(all, g.columns(f))
 	}
 	if g.list == "" {
-		rows = []row{{values: f.stored}}
+		rows = []row{{number: 1, values: f.stored}}
 	}
 	entries := f.stored.list(g.list)
 	indexes := map[string]int{}
@@ -119,6 +120,7 @@ func (f *Form) rowsOf(g group) (rows []row) {
 	}
 	for _, id := range f.rows[g.list] {
 		r := row{id: id, name: rowName(g.list, id), prefix: rowName(g.list, id) + ".", index: indexes[id] - 1}
+		r.number = len(rows) + 1
 		if r.index >= 0 {
 			r.entry = entries[r.index]
 			r.values = entries[r.index]

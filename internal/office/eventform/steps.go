@@ -147,7 +147,7 @@ var ReplaceHall = &Step{Path: "plan", Title: "Hall", edit: setHall, groups: []gr
 		hallSize("seats", "Seats in a row"),
 		hallSize("balcony", "Rows on the balcony"),
 		{key: PlanKey, label: "Seating plan", kind: planFile, width: 12, get: always(""),
-			hint: "CSV with the columns section, row, seat and, if you like, tier, x and y; " +
+			hint: "CSV with the columns section, row, seat and, if you like, tier (the price category), x and y; " +
 				"JSON from the plan editor of pretix; or a plan of holdfast in YAML."},
 	}},
 }}
@@ -282,7 +282,7 @@ var Phases = &Step{Path: "phases", Title: "Sale", prepare: hideDefaultBeacons, e
 				key:    "queue.work_bits",
 				label:  "Difficulty of the puzzle",
 				kind:   number,
-				hint:   "In bits; 18 is usual.",
+				hint:   "18 is usual. Each step up doubles the time.",
 				derive: func(f *Form, _ string) string { return map[string]string{"work": "18"}[f.typed["queue.challenge"]] },
 			},
 		}},

@@ -54,13 +54,13 @@ func anchor(name string) string {
 func (f *Form) Cards() (cards []Card) {
 	for _, g := range f.groups() {
 		card := Card{Title: g.title, Intro: g.intro, Folded: g.folded, Button: g.button, List: g.list, Add: g.add}
-		for i, r := range f.rowsOf(g) {
+		for _, r := range f.rowsOf(g) {
 			out := Row{
 				ID:     r.id,
 				Anchor: anchor(r.name),
 				Remove: r.name + removeKey,
 				Gone:   f.typed[r.name+removeKey] != "",
-				Title:  cmp.Or(f.typed[r.prefix+"name"], fmt.Sprint("number ", i+1)),
+				Title:  cmp.Or(f.typed[r.prefix+"name"], fmt.Sprint("number ", r.number)),
 				Error:  f.errors[r.name],
 			}
 			for j, x := range r.fields {

@@ -177,8 +177,8 @@ func alerts(s *view.Sales) []organizer.Alert {
 	if rules.Enabled() && s.Event.Sale == holdfast.SaleOpen && !connected {
 		all = append(all, organizer.Alert{
 			Title: "Payments are not connected",
-			Text: "No frontend has lately reported for the payment account " +
-				account.Name + ". If this lasts, buyers cannot pay: tell the operator.",
+			Text: "The site has not been connected to this event's payment account lately. " +
+				"If this lasts, buyers cannot pay: tell the operator.",
 		})
 	}
 	if p.RecentUnpaid >= unpaidAtLeast && p.RecentUnpaid > p.RecentPaid {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 var changeRow = regexp.MustCompile(`<tr><td>([^<]*)<td class="note">([^<]*)<td>([^<]*)`)
@@ -56,4 +58,39 @@ func TestChangesAreListedInTheWordsOfTheForms(t *testing.T) {
 	b.form(hamlet+"/edit/details").send("venue.time_zone", "America/New_York").lists(
 		"Time zone | Europe/London | America/New York",
 		"Times |  | The same on the venue's clock, but earlier or later elsewhere")
+}
+
+func TestTheOverviewNamesNoAccountID(t *testing.T) {
+	t.Parallel()
+	newSite(t).as(holdfast.RoleOwner).get(gala).want(200, "Payments are not connected", "Figures as of").
+		lacks("acct_", "frontend")
+}
+
+func TestAnOrdersIDsAreFoldedAway(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	id := s.sell(0).String()
+	p := s.as(holdfast.RoleSupport).get(gala+"/orders/"+id).want(200, "<code>"+id)
+	p.text = regexp.MustCompile(`(?s)<details.*?</details>`).ReplaceAllString(p.text, "")
+	p.lacks("<code>")
+}
+
+func TestAnEntryWithAWrongNameIsCalledByItsNumber(t *testing.T) {
+	newHamlet(t).form(hamlet+"/edit/phases").send("add", "phases").send("add", "phases").send(
+		"phases[#1].name", "Fans", "phases[#1].opens", "2041-01-01T10:00",
+		"phases[#2].name", "Fans", "phases[#2].opens", "2041-01-03T10:00", "phases[#2].closes", "2041-01-02T10:00").
+		wrong("phases[#2].name", "Fans", "phases[#2].closes", `"number-2" must close after`)
+}
+
+func TestTheCheckOfAPastDateLeadsToThatDate(t *testing.T) {
+	b := newHamlet(t)
+	b.form(hamlet+"/edit/details").send("starts", "2021-03-14T19:30").saved()
+	b.form(hamlet+"/edit/publish").is(200, "has been over since", "Go to Details").lacks("Go to Sale")
+}
+
+func TestAFestivalsPlacesComeWithTheLimitsOfItsDays(t *testing.T) {
+	b := newFestival(t)
+	for _, step := range []string{"hall", "publish"} {
+		b.get(dunes+"/edit/"+step).want(200, "4,000 places", "Friday 1,000, Saturday 1,000, Sunday 1,000")
+	}
 }
