@@ -185,8 +185,9 @@ func writePicture(t testing.TB, name string, picture image.Image) {
 // one that it has already.
 func commonColours(picture image.Image) (palette color.Palette) {
 	counts := map[color.RGBA]int{}
-	for y := range picture.Bounds().Dy() {
-		for x := range picture.Bounds().Dx() {
+	bounds := picture.Bounds() // those of a cropped picture do not begin at 0
+	for y := bounds.Min.Y; y < bounds.Max.Y; y++ {
+		for x := bounds.Min.X; x < bounds.Max.X; x++ {
 			counts[color.RGBAModel.Convert(picture.At(x, y)).(color.RGBA)]++
 		}
 	}
