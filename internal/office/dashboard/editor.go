@@ -328,21 +328,34 @@ func (req *request) accountByID(id string) string {
 }
 
 func (r *review) listChanges(all []organizer.Difference) {
-	const (
-		listedMax     = 40
-		charactersMax = 160
-	)
-	short := func(text string) string {
-		if characters := []rune(text); len(characters) > charactersMax {
-			return string(characters[:charactersMax]) + "…"
-		}
-		return text
-	}
+	const listedMax = 40
 	listed := min(len(all), listedMax)
 	for _, c := range all[:listed] {
-		r.Changes = append(r.Changes, organizer.Difference{Field: c.Field, Before: short(c.Before), After: short(c.After)})
+		r.Changes = append(r.Changes,
+			organizer.Difference{Field: c.Field, Before: excerpt(c.Before, c.After), After: excerpt(c.After, c.Before)})
 	}
 	r.More = len(all) - listed
+}
+
+// excerpt shortens a long text to the part in which it begins to differ from another.
+func excerpt(text, other string) string {
+	const (
+		charactersMax = 160
+		context       = 40 // characters before the first difference
+	)
+	characters := []rune(text)
+	others := []rune(other)
+	same := 0
+	for same < min(len(characters), len(others)) && characters[same] == others[same] {
+		same++
+	}
+	if same > charactersMax-context {
+		characters = append([]rune("…"), characters[same-context:]...)
+	}
+	if len(characters) > charactersMax {
+		return string(characters[:charactersMax]) + "…"
+	}
+	return string(characters)
 }
 
 // paymentAccounts returns the accounts that the events of one of the person's organizations may name.

@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -57,7 +59,7 @@ func TestChangesAreListedInTheWordsOfTheForms(t *testing.T) {
 		"Phases › Friends |  | Removed or renamed")
 	b.form(hamlet+"/edit/details").send("venue.time_zone", "America/New_York").lists(
 		"Time zone | Europe/London | America/New York",
-		"Times |  | The same on the venue's clock, but earlier or later elsewhere")
+		"Times not listed |  | The same on the venue's clock, but earlier or later elsewhere")
 }
 
 func TestTheOverviewNamesNoAccountID(t *testing.T) {
@@ -93,4 +95,28 @@ func TestAFestivalsPlacesComeWithTheLimitsOfItsDays(t *testing.T) {
 	for _, step := range []string{"hall", "publish"} {
 		b.get(dunes+"/edit/"+step).want(200, "4,000 places", "Friday 1,000, Saturday 1,000, Sunday 1,000")
 	}
+}
+
+// A time that is written with its offset keeps its instant, so the venue's clock shows another time.
+func TestAnotherTimeZoneShowsTheTimesThatItChanges(t *testing.T) {
+	t.Parallel()
+	starts := time.Date(2041, 3, 14, 18, 30, 0, 0, time.UTC)
+	s := newSite(t, func(e *eventspec.Spec) {
+		e.TimeZone.Name = "Europe/Berlin"
+		e.Details.Starts.UnixMs = starts.UnixMilli()
+		e.Allocations = []eventspec.Allocation{{Name: "Press"}}
+		e.Allocations[0].Release.UnixMs = starts.Add(-time.Hour).UnixMilli()
+	})
+	s.as(holdfast.RoleOwner).form(gala+"/edit/details").send("venue.time_zone", "Europe/London").lists(
+		"Time zone | Europe/Berlin | Europe/London",
+		"Starts | Thursday, 14 March 2041, 19:30 | Thursday, 14 March 2041, 18:30",
+		"Allocations › Press › The rest goes on sale | Thursday, 14 March 2041, 18:30 | Thursday, 14 March 2041, 17:30")
+}
+
+func TestALongTextIsShownWhereItChanges(t *testing.T) {
+	t.Parallel()
+	story := strings.Repeat("Très long. ", 30)
+	s := newSite(t, func(e *eventspec.Spec) { e.Details.Description = story + "Age 12" })
+	s.as(holdfast.RoleOwner).form(gala+"/edit/details").send("description", story+"Age 18").
+		is(200, "Age 12<td>…", "Age 18</table>")
 }

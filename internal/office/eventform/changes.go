@@ -65,11 +65,16 @@ func (w Wording) row(c organizer.Difference, names map[string]organizer.Differen
 	case x.summarized:
 		return organizer.Difference{Field: x.label, After: "Changed"}
 	case x.kind == dateTime && movedTime.MatchString(c.After):
-		return organizer.Difference{Field: "Times", After: "The same on the venue's clock, but earlier or later elsewhere"}
+		return organizer.Difference{Field: "Times not listed", After: "The same on the venue's clock, but earlier or later elsewhere"}
 	case isAdded:
 		return organizer.Difference{Field: x.label, Before: notSet, After: w.value(x, c.After)}
 	}
-	return organizer.Difference{Field: x.label, Before: w.value(x, c.Before), After: w.value(x, c.After)}
+	before := w.value(x, c.Before)
+	after := w.value(x, c.After)
+	if before == after { // such as another invited address
+		return organizer.Difference{Field: x.label, After: "Changed"}
+	}
+	return organizer.Difference{Field: x.label, Before: before, After: after}
 }
 
 // nameDate replaces the name of the date with which a path begins, if it does.

@@ -89,6 +89,8 @@ var otherSettings = map[string]field{
 			"tier", "When their price category is sold out", "never", "Never")},
 
 	"prices":             {label: "Own prices"},
+	"tiers.days":         {label: "Days", kind: ticks, options: options("", "All days")},
+	"entrances.admits":   {label: "Only for", kind: ticks, options: options("", "Every ticket")},
 	"tiers.price":        {label: "Price"},
 	"tiers.price_minor":  {label: "Price"},
 	"tiers.prices":       {label: "Prices"},

@@ -47,6 +47,8 @@ func TestWordsForAChange(t *testing.T) {
 	w := Wording{TimeZone: "Europe/Berlin", Account: func(string) string { return "Ours" }}
 	for change, want := range map[string]string{
 		"checkout.account||acct_sandbox":                    "Account|–|Ours",
+		"phases[A].audience|code_a|code_b":                  "Phases › A › Who may buy||Changed",
+		"tiers[A].days|Friday|":                             "Price categories › A › Days|Friday|All days",
 		"checkout.mode|test|live":                           "Mode|Test: no money moves|Live",
 		"rules.cool_down|1m30s|none":                        "Wait after held seats have expired|90 seconds|none",
 		"phases[A].ballot.pay_within|1h|2d12h":              "Phases › A › Winners pay within|1 hour|60 hours",
@@ -54,7 +56,7 @@ func TestWordsForAChange(t *testing.T) {
 		"ends||2041-03-14T21:00:00Z":                        "Ends|–|Thursday, 14 March 2041, 22:00",
 		"tiers[Cat. 1 [front]].prices.Child [6+]|1.00|2.00": "Price categories › Cat. 1 [front] › Child [6+]|1.00|2.00",
 		"sections[A].rows[B].seats|4|5":                     "Sections › A › Rows||Changed",
-		"price_steps[0].until|a in B = c|a in D = e":        "Times||The same on the venue's clock, but earlier or later elsewhere",
+		"price_steps[0].until|a in B = c|a in D = e":        "Times not listed||The same on the venue's clock, but earlier or later elsewhere",
 	} {
 		parts := strings.Split(change, "|")
 		row := w.Changes([]organizer.Difference{{Field: parts[0], Before: parts[1], After: parts[2]}})[0]

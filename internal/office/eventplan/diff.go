@@ -66,7 +66,7 @@ func dropEqualSections(a, b *eventfile.Event) {
 }
 
 // movedTimes returns the fields whose local time is unchanged but now means a different instant, for example because
-// the time zone's rules changed.
+// the time zone's rules changed, and those whose instant is unchanged but now is another local time.
 func movedTimes(before, after *eventspec.Spec) (changes []Difference) {
 	text := func(f eventspec.TimeField, zone string) string {
 		return fmt.Sprintf("%s in %s = %s", *f.Local, zone, timezone.In(*f.UnixMs, "").Format(time.RFC3339))
@@ -75,16 +75,49 @@ func movedTimes(before, after *eventspec.Spec) (changes []Difference) {
 	for _, f := range before.TimeFields() {
 		olds[f.Field] = f
 	}
+	names := entryNames(after)
 	for _, f := range after.TimeFields() {
-		if old, ok := olds[f.Field]; ok && *f.Local != "" && *old.Local == *f.Local && *old.UnixMs != *f.UnixMs {
-			changes = append(changes, Difference{
-				Field:  f.Field,
-				Before: text(old, before.TimeZone.Name),
-				After:  text(f, after.TimeZone.Name),
-			})
+		old, ok := olds[f.Field]
+		if !ok || *old.Local != *f.Local {
+			continue
+		}
+		change := Difference{Field: names.Replace(f.Field)}
+		switch {
+		case *f.Local != "" && *old.UnixMs != *f.UnixMs:
+			change.Before = text(old, before.TimeZone.Name)
+			change.After = text(f, after.TimeZone.Name)
+		case *f.Local == "" && *old.UnixMs == *f.UnixMs && *f.UnixMs != 0:
+			change.Before = timezone.In(*f.UnixMs, before.TimeZone.Name).Format(localTimeLayout)
+			change.After = timezone.In(*f.UnixMs, after.TimeZone.Name).Format(localTimeLayout)
+		}
+		if change.Before != change.After {
+			changes = append(changes, change)
 		}
 	}
 	return changes
+}
+
+const localTimeLayout = "2006-01-02 15:04"
+
+// entryNames replaces the position in the path of a time field by the entry's name, which all other differences have.
+func entryNames(s *eventspec.Spec) *strings.Replacer {
+	var pairs []string
+	add := func(list string, index int, name string) {
+		pairs = append(pairs, fmt.Sprintf("%s[%d]", list, index), list+"["+name+"]")
+	}
+	for i, phase := range s.Phases {
+		add("phases", i, phase.Name)
+	}
+	for i, day := range s.Days {
+		add("days", i, day.Name)
+	}
+	for i, allocation := range s.Allocations {
+		add("allocations", i, allocation.Name)
+	}
+	for i, step := range s.Prices.Steps {
+		add("price_steps", i, step.Name)
+	}
+	return strings.NewReplacer(pairs...)
 }
 
 // fieldValues lists the path and value of every field of s. It reuses the Difference type, and stores each value in
