@@ -132,6 +132,7 @@ func (s *rehearsedSite) start(flags string) (_ *exec.Cmd, wait func() *organizer
 			s.t.Fatalf("%v\n%s\n%s\n%s\n%s", err, &errs, &out, s.shop.Frontends[0].LogTail(), s.shop.Frontends[1].LogTail())
 		}
 		s.t.Logf("%s: %s %.0f orders a second; %+v; %+v", flags, r.Summary, r.Report.OrdersPerS, r.Report.Crowd, r.Report.Disks)
+		s.t.Logf("timeline: %+v", r.Report.Timeline)
 		if r.Report.Crowd.TurnedAway > 0 {
 			s.t.Errorf("visitors were turned away: %+v", r.Report.Crowd)
 		}
