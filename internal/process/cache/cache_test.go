@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"context"
 	"errors"
 	"sync"
 	"testing"
@@ -82,4 +83,88 @@ func TestAFullCacheEvicts(t *testing.T) {
 	if kept != 100 || !hasLast {
 		t.Errorf("%d values; the last is there: %t", kept, hasLast)
 	}
+}
+
+func TestAValueInUseOutlastsNewerOnes(t *testing.T) {
+	c := Cache[int, int]{Max: 10}
+	for n := range 100 {
+		c.Set(n, n, time.Hour)
+		if _, ok := c.Get(0); !ok {
+			t.Fatalf("the value in use was evicted by value %d", n)
+		}
+	}
+}
+
+func TestLaterCallsFreeExpiredValues(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var c Cache[int, int]
+		for n := range 100 {
+			c.Set(n, n, time.Second)
+		}
+		c.Set(100, 100, time.Hour)
+		time.Sleep(time.Second)
+		c.Get(-1)
+		if got := c.store.entries.Len(); got != 1 {
+			t.Errorf("%d values are in memory, want 1", got)
+		}
+	})
+}
+
+// slowLoad returns a load that takes a second, and whose value is kept for the time keep.
+func slowLoad(value int, keep time.Duration) func() (int, time.Duration, error) {
+	return func() (int, time.Duration, error) {
+		time.Sleep(time.Second)
+		return value, keep, nil
+	}
+}
+
+func TestWaitingForAnotherCallersLoad(t *testing.T) {
+	panics := func() (int, time.Duration, error) {
+		time.Sleep(time.Second)
+		panic("broken")
+	}
+	for _, test := range []struct {
+		name    string
+		first   func() (int, time.Duration, error)
+		timeout time.Duration
+		want    int
+		wantErr error
+	}{
+		{"gets a value that is not kept", slowLoad(1, 0), time.Hour, 1, nil},
+		{"ends with the context", slowLoad(1, time.Hour), time.Millisecond, 0, context.DeadlineExceeded},
+		{"loads after a panic", panics, time.Hour, 2, nil},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var c Cache[string, int]
+				var first sync.WaitGroup
+				defer first.Wait()
+				first.Go(func() {
+					defer func() { _ = recover() }()
+					_, _ = c.Load(t.Context(), "a", test.first)
+				})
+				synctest.Wait()
+				ctx, cancel := context.WithTimeout(t.Context(), test.timeout)
+				defer cancel()
+				got, err := c.Load(ctx, "a", slowLoad(2, time.Hour))
+				if got != test.want || !errors.Is(err, test.wantErr) {
+					t.Errorf("got %d, %v; want %d, %v", got, err, test.want, test.wantErr)
+				}
+			})
+		})
+	}
+}
+
+func TestALoadDoesNotOverwriteANewerValue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var c Cache[string, int]
+		var loader sync.WaitGroup
+		loader.Go(func() { _, _ = c.Load(t.Context(), "a", slowLoad(1, time.Hour)) })
+		synctest.Wait()
+		c.Set("a", 2, time.Hour)
+		loader.Wait()
+		if got, _ := c.Get("a"); got != 2 {
+			t.Errorf("got %d, want 2", got)
+		}
+	})
 }
