@@ -138,10 +138,11 @@ func (r *recorder) RoundTrip(in *http.Request) (*http.Response, error) {
 	return out, err
 }
 
-// startMock builds stripe-mock, which is a tool in go.mod, and starts it on a free port.
+// startMock builds stripe-mock, which the module internal/testkit/tools pins, and starts it on a free port.
 func startMock(t *testing.T) string {
 	t.Helper()
 	build := exec.Command("go", "tool", "-n", "stripe-mock") // prints the path of the binary in the build cache
+	build.Dir = "../../testkit/tools"
 	build.Stderr = os.Stderr
 	binary, err := build.Output()
 	must(t, err)

@@ -31,7 +31,7 @@ var importRules = []struct{ pkg, banned, reason string }{
 	{`fsm/holdfast`, `.*`, "every package imports the shared types"},
 	{
 		machines,
-		frontends + `|(node|rpc|client|cmd|jepsen|internal/payment)(/.*)?|google\..*|github.com/(hashicorp|maypok86)/.*`,
+		frontends + `|(node|rpc|client|cmd|jepsen|internal/payment)(/.*)?|google\..*|github.com/hashicorp/.*`,
 		"a state machine is pure",
 	},
 	{`internal/testkit/refmodel`, `fsm|fsm/internal/.*|internal/state/seating`, "the model must not repeat the machine's bugs"},
@@ -45,7 +45,7 @@ var importRules = []struct{ pkg, banned, reason string }{
 	{`node|rpc`, frontends + `|client(/.*)?|github.com/stripe/.*`, "a node talks to no third party"},
 	{
 		`client|client/admin|client/organizer`,
-		frontends + `|node|rpc|fsm|github.com/(hashicorp|prometheus|maypok86)/.*|go\.[^/]*/.*`,
+		frontends + `|node|rpc|fsm|github.com/(hashicorp|prometheus)/.*|go\.[^/]*/.*`,
 		"the client is light to import",
 	},
 }

@@ -317,7 +317,9 @@ func TestKeysOfAnAccountAreCheckedAndNeverComeBack(t *testing.T) {
 
 // stripeFixtures returns Stripe's own examples of its objects, from the module of stripe-mock.
 func stripeFixtures(t *testing.T) map[string]map[string]any {
-	out, err := exec.Command("go", "mod", "download", "-json", "github.com/stripe/stripe-mock").Output()
+	download := exec.Command("go", "mod", "download", "-json", "github.com/stripe/stripe-mock")
+	download.Dir = "../../testkit/tools" // pins the version
+	out, err := download.Output()
 	must(t, err)
 	var module struct{ Dir string }
 	must(t, json.Unmarshal(out, &module))
