@@ -1,3 +1,3 @@
 // Package tidy has only tests. They enforce the project's rules on imports, deterministic state machines, package names
-// and links.
+// and docs.
 package tidy

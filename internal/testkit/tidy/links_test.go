@@ -13,17 +13,23 @@ import (
 // TestLinks checks that every relative link in the docs leads to an existing file, and to a heading if it names one.
 func TestLinks(t *testing.T) {
 	t.Chdir(root)
+	for _, page := range docPages(t) {
+		for _, problem := range brokenLinks(t, page) {
+			t.Errorf("%s:%s", page, problem)
+		}
+	}
+}
+
+// docPages returns the paths of all pages. The working directory must be the root of the repository.
+func docPages(t *testing.T) (all []string) {
 	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md"} {
 		pages, err := filepath.Glob(pattern)
 		if len(pages) == 0 {
 			t.Fatalf("nothing matches %s: %v", pattern, err)
 		}
-		for _, page := range pages {
-			for _, problem := range brokenLinks(t, page) {
-				t.Errorf("%s:%s", page, problem)
-			}
-		}
+		all = append(all, pages...)
 	}
+	return all
 }
 
 func TestBrokenLinksAreFound(t *testing.T) {
