@@ -55,6 +55,7 @@ also when nodes fail.
 
 See it work:        holdfast demo
 Open a shop:        holdfast serve
+Your own event:     holdfast event example
 Run a cluster:      holdfast node run --help
 Exit codes:         holdfast help exit-codes`,
 		SilenceErrors: true,
@@ -88,10 +89,18 @@ Exit codes:         holdfast help exit-codes`,
 	operate.AddCommands(root, a.App)
 	organize.Group(root, "event").AddCommand(capacity.Command(a.Console))
 	root.AddCommand(demo.Command(a.Console), bench.Command(a.Console), a.versionCommand(), exitCodesTopic())
+	groupCommands(root)
 	for _, c := range root.Commands() {
 		strictUsage(c)
 	}
-	root.RunE = helpOrUsageError
+	// Cobra's own flag would print another text than "holdfast version", and ignore -o json.
+	wantsVersion := root.Flags().Bool("version", false, "print the version")
+	root.RunE = func(cmd *cobra.Command, args []string) error {
+		if *wantsVersion && len(args) == 0 {
+			return a.printVersion()
+		}
+		return helpOrUsageError(cmd, args)
+	}
 	root.Args = cobra.ArbitraryArgs
 	return root
 }

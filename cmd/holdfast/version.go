@@ -48,17 +48,19 @@ func (a *app) versionCommand() *cobra.Command {
 		Short:   "Print the version",
 		Example: `  holdfast version -o json`,
 		Args:    cobra.NoArgs,
-		RunE: func(*cobra.Command, []string) error {
-			return a.Print(versionOutput{
-				Version:         buildVersion(),
-				Go:              runtime.Version(),
-				Platform:        runtime.GOOS + "/" + runtime.GOARCH,
-				ZoneData:        timezone.Release(),
-				TestTags:        testTags(),
-				ClusterVersions: [2]int{upgrade.Previous, upgrade.Latest},
-			})
-		},
+		RunE:    func(*cobra.Command, []string) error { return a.printVersion() },
 	}
+}
+
+func (a *app) printVersion() error {
+	return a.Print(versionOutput{
+		Version:         buildVersion(),
+		Go:              runtime.Version(),
+		Platform:        runtime.GOOS + "/" + runtime.GOARCH,
+		ZoneData:        timezone.Release(),
+		TestTags:        testTags(),
+		ClusterVersions: [2]int{upgrade.Previous, upgrade.Latest},
+	})
 }
 
 type versionOutput struct {

@@ -10,3 +10,13 @@ func TestEveryBuildHasAVersion(t *testing.T) {
 		}
 	}
 }
+
+func TestVersionFlagAgreesWithTheCommand(t *testing.T) {
+	for _, format := range []string{"table", "json"} {
+		_, want, _ := execute(t, "version", "-o", format)
+		mustContain(t, want, buildVersion())
+		if code, got, errs := execute(t, "--version", "-o", format); code != exitOK || got != want {
+			t.Errorf("got exit code %d and %q %s, want %q", code, got, errs, want)
+		}
+	}
+}
