@@ -58,7 +58,8 @@ func sellAndRefund(ctx context.Context, c *client.Client, api organizer.Caller) 
 	return err
 }
 
-// This example connects to the shop that "holdfast serve" runs in the same folder, as its operator.
+// This example connects to the shop that "holdfast serve --listen-client 127.0.0.1:7400" runs in the same folder, as its
+// operator, and sells two tickets.
 func Example_connect() {
 	me, err := identity.Load("holdfast-data/identity/operator", nil)
 	if err != nil {
@@ -70,7 +71,7 @@ func Example_connect() {
 		log.Fatal(err)
 	}
 	defer c.Close()
-	api := &organizer.Client{URL: "https://tickets.example.org", Token: os.Getenv("HOLDFAST_API_KEY")}
+	api := &organizer.Client{URL: "http://127.0.0.1:8080", Token: os.Getenv("SHOP_API_KEY")}
 
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -108,13 +109,14 @@ func withKey(ctx context.Context, site, key string) error {
 		EventRef: organizer.EventRef{Event: "recital"},
 	})
 	for _, order := range page.Items {
-		fmt.Println(order.Code, order.Name)
+		fmt.Println(order.Code, order.Amount.Decimal())
 	}
 	return err
 }
 
+// This example lists the orders that Example_connect has made.
 func Example_apiKey() {
-	if err := withKey(context.Background(), "https://tickets.example.org", os.Getenv("HOLDFAST_API_KEY")); err != nil {
+	if err := withKey(context.Background(), "http://127.0.0.1:8080", os.Getenv("SHOP_API_KEY")); err != nil {
 		log.Fatal(err)
 	}
 }

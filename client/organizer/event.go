@@ -39,7 +39,7 @@ type Event struct {
 	Allocations  []AllocationCounts `json:"allocations"`
 	Extras       []TierCounts       `json:"extras,omitempty"`
 	Phases       []Phase            `json:"phases"`
-	// Only after the event's file was applied: why buyers could not pay, if they could not.
+	// Only after applying its file, publishing or opening: why buyers could not pay on this site, if they could not.
 	PaymentProblem string `json:"payment_problem,omitempty"`
 }
 

@@ -4,6 +4,8 @@ package main
 
 import (
 	"context"
+	"html"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -24,6 +26,11 @@ type guideReader struct {
 }
 
 func newGuideReader(t *testing.T, programs ...string) *guideReader {
+	return newGuideReaderWith(t, nil, programs...)
+}
+
+// newGuideReaderWith starts "holdfast serve" with more flags. It skips the test if one of the programs is not installed.
+func newGuideReaderWith(t *testing.T, flags []string, programs ...string) *guideReader {
 	startsProcesses(t)
 	for _, program := range append(programs, "bash") {
 		if _, err := exec.LookPath(program); err != nil {
@@ -37,6 +44,7 @@ func newGuideReader(t *testing.T, programs ...string) *guideReader {
 	r.env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "no_proxy=127.0.0.1",
 		"HOLDFAST_SESSION_FILE="+filepath.Join(r.home, "no-session"))
 	serve := exec.Command(self, "serve", "--listen", freeAddresses(t, 1)[0])
+	serve.Args = append(serve.Args, flags...)
 	serve.Dir = r.home
 	serve.Env = r.env
 	r.served = watchServe(t, serve)
@@ -129,6 +137,16 @@ func TestOrganizerGuides(t *testing.T) {
 			t.Errorf("%s shows a file instead of a form", page)
 		}
 	}
+
+	// The snippet must be the one that the dashboard shows. The browser's tests put its script on another site.
+	r.run("echo 'embed: [https://www.example.org]' >>hamlet.yaml; holdfast event apply -f hamlet.yaml")
+	website := html.UnescapeString(owner.open(http.StatusOK, r.shop+"/dashboard/events/hamlet/edit/website"))
+	for _, block := range guideBlocks(t, "organizers/embedding.md", "html")["html"] {
+		snippet := strings.TrimSpace(strings.ReplaceAll(block, "https://tickets.example.org", r.shop))
+		mustContain(t, website, snippet)
+		mustContain(t, owner.open(http.StatusOK, find(t, `src="(.*?)"`, snippet)), "iframe")
+	}
+
 	r.follow("organizers/tickets.md", "K7M3QXA", code)
 	mustContain(t, r.run("head -c 4 tickets.pdf"), "%PDF")
 	r.follow("organizers/door.md", "K7M3QXA", code)
@@ -144,4 +162,7 @@ func TestOrganizerGuides(t *testing.T) {
 	mustContain(t, r.run("holdfast ballot show final; holdfast ballot demand final; holdfast event show final"),
 		"Ballot: upcoming; entries: 0", "3d", "North", "1040", "ballot with entries until Mon 2031-02-17 10:00")
 	mustContain(t, r.run("holdfast order list hamlet --state refunded"), order)
+
+	// The second block of this guide is a benchmark, which takes minutes.
+	r.run("holdfast event example >event.yaml\n" + guideBlocks(t, "operating/capacity.md", "")[""][0])
 }

@@ -65,6 +65,21 @@ func eventPublish(a *cli.App) *command {
 	return c
 }
 
+func eventOpen(a *cli.App) *command {
+	c, in := fromRow(a, organizer.OpenSale)
+	c.run = func() error {
+		e, err := call(c, organizer.OpenSale, *in)
+		if err != nil {
+			return err
+		}
+		if e.PaymentProblem != "" {
+			a.Progress("! %s: %s", e.Name, e.PaymentProblem)
+		}
+		return c.printAs(c.row, e)
+	}
+	return c
+}
+
 func eventCheck(a *cli.App) *command {
 	c, in := fromRow(a, organizer.CheckEvent)
 	mailConfig := c.Flags().String("mail-config", "", "the frontends' mail settings, to test that the mail server accepts them")

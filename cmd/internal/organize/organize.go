@@ -58,6 +58,7 @@ var byHand = map[string]func(*cli.App) *command{
 	"event check":       eventCheck,
 	"event example":     eventExample,
 	"event mail":        eventMail,
+	"event open":        eventOpen,
 	"event plan":        eventPlan,
 	"event postpone":    eventPostpone,
 	"event progress":    eventProgress,

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/pdf"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
@@ -135,9 +136,30 @@ func checkEarlyPrices(s *eventspec.Spec) string {
 	return ""
 }
 
-// Payable returns an error if buyers could not pay: the event has prices, but no running frontend serves its payment
-// account. accounts lists the accounts that running frontends serve. An empty list is accepted unless requireFrontend
-// is set, because the frontends may simply not have started yet.
+// MayOpen returns an error if the user must not publish the event or open its sale, because buyers could not pay.
+//
+// A program with an API key can be a shop itself, which collects the money by invoice or with its own provider. So it may
+// open an event that the site's pages take no money for, unless the event has the site's account in the wrong mode.
+func MayOpen(e *view.Event, by holdfast.User) error {
+	problem := Payable(&e.Spec, e.PaymentAccounts, false)
+	hasWrongMode := slices.ContainsFunc(e.PaymentAccounts, func(a holdfast.PaymentAccount) bool {
+		return a.Name != "" && a.Name == e.Spec.PaymentRules.Account
+	})
+	if problem == nil || hasWrongMode {
+		return problem
+	}
+	if apikey.Is(by.Mail) {
+		return nil
+	}
+	if refusal, ok := errors.AsType[*holdfast.Error](problem); ok {
+		refusal.Message += ". If a program of yours collects the money, let it open the sale with its API key"
+	}
+	return problem
+}
+
+// Payable returns an error if buyers could not pay on the site's pages: the event has prices, but no running frontend
+// serves its payment account. accounts lists the accounts that running frontends serve. An empty list is accepted unless
+// requireFrontend is set, because the frontends may simply not have started yet.
 func Payable(s *eventspec.Spec, accounts []holdfast.PaymentAccount, requireFrontend bool) error {
 	priced := slices.Max(s.NormalPrices()) > 0
 	wanted := holdfast.PaymentAccount{Name: s.PaymentRules.Account, Mode: s.PaymentRules.Mode}
@@ -161,7 +183,7 @@ func Payable(s *eventspec.Spec, accounts []holdfast.PaymentAccount, requireFront
 		Kind:    holdfast.Invalid,
 		Op:      "event",
 		Field:   field,
-		Message: fmt.Sprintf("%s, but %s, so buyers could not pay: correct the event's checkout", problem, served),
+		Message: fmt.Sprintf("%s, but %s, so buyers could not pay on this site: correct the event's checkout", problem, served),
 	}
 }
 

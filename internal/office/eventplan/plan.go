@@ -39,18 +39,28 @@ func Make(ctx context.Context, c *client.Client, spec eventspec.Spec) (view.Plan
 }
 
 // Refusal returns why a plan must not be applied, or nil. That is the shard's *holdfast.Refusal, or a *holdfast.Error
-// if the sale is open or scheduled, and buyers could not pay after the change.
+// if the sale has opened or is scheduled, and the change leaves buyers unable to pay.
 func Refusal(p *view.Plan) error {
 	switch {
 	case !p.Changes():
 		return nil
 	case p.Refusal != nil:
 		return p.Refusal
-	case p.Current.Sale == holdfast.SaleOpen,
-		p.Current.Sale == holdfast.SaleDraft && p.Current.Spec.Status == eventspec.StatusPublished && len(p.Next.Phases) > 0:
-		return eventcheck.Payable(&p.Next, p.Current.PaymentAccounts, false)
+	case paymentProblem(&p.Current, &p.Current.Spec) != nil:
+		return nil // the change is not the cause, and a program may be selling the event: see eventcheck.MayOpen
 	}
-	return nil
+	return paymentProblem(&p.Current, &p.Next)
+}
+
+// paymentProblem returns an error if the event, with this description, sells or will sell tickets that buyers cannot pay
+// for on the site's pages.
+func paymentProblem(e *view.Event, s *eventspec.Spec) error {
+	hasOpened := e.Sale == holdfast.SaleOpen || e.Sale == holdfast.SalePaused
+	isScheduled := e.Sale == holdfast.SaleDraft && e.Spec.Status == eventspec.StatusPublished && len(s.Phases) > 0
+	if !hasOpened && !isScheduled {
+		return nil
+	}
+	return eventcheck.Payable(s, e.PaymentAccounts, false)
 }
 
 // Warnings returns a sentence for each side effect of the planned change.
@@ -104,12 +114,12 @@ func Apply(ctx context.Context, c *client.Client, f eventfile.File, opts ...Opti
 	return applied, err
 }
 
-// Publish shows a draft to visitors and starts its schedule, unless buyers could not pay. It returns the event as it is
-// afterwards, when its sale may have opened.
-func Publish(ctx context.Context, c *client.Client, event holdfast.EventRef) (view.Event, error) {
+// Publish shows a draft to visitors and starts its schedule, unless eventcheck.MayOpen refuses that to the user. It
+// returns the event as it is afterwards, when its sale may have opened.
+func Publish(ctx context.Context, c *client.Client, event holdfast.EventRef, by holdfast.User) (view.Event, error) {
 	e, err := c.Event(ctx, event)
 	if err == nil {
-		err = eventcheck.Payable(&e.Spec, e.PaymentAccounts, false)
+		err = eventcheck.MayOpen(&e, by)
 	}
 	if err == nil && len(e.Dates) > 0 { // an apply may have been interrupted before it had copied all codes
 		err = accesscode.Inherit(ctx, c, event)

@@ -195,11 +195,11 @@ func Export(ctx context.Context, c *client.Client, e *view.Event) (eventfile.Fil
 
 // PublishAll publishes the dates of an event's show that are still drafts, or the event if it is the only date. It returns
 // them as they are afterwards. It is safe to repeat after an error.
-func PublishAll(ctx context.Context, c *client.Client, e *view.Event) (published []view.Event, err error) {
+func PublishAll(ctx context.Context, c *client.Client, e *view.Event, by holdfast.User) (published []view.Event, err error) {
 	dates, err := c.Dates(ctx, e)
 	for i := 0; err == nil && i < len(dates); i++ {
 		if date := dates[i]; len(dates) == 1 || date.Spec.Status == eventspec.StatusDraft {
-			date, err = Publish(ctx, c, date.EventRef)
+			date, err = Publish(ctx, c, date.EventRef, by)
 			published = append(published, date)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -165,6 +166,52 @@ func TestNoSaleIsScheduledThatNobodyCanPayFor(t *testing.T) {
 	if err := s.send(s.owner, stepOf(organizer.OpenSale, action)); err == nil || strings.Contains(err.Error(), "rival") {
 		t.Errorf("opening the sale gives %v", err)
 	}
+}
+
+// The site takes money for acct_acme, and the organization may also name the account of a provider of its own.
+func TestOnlyAProgramOpensASaleThatTheSiteTakesNoMoneyFor(t *testing.T) {
+	const paidOnSite = "checkout: {mode: test, account: acct_acme, invoices: true}\n"
+	s := newShop(t)
+	s.must(admin.Of(s.client).PutOrganization(t.Context(),
+		holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_acme", "our-bank"}}))
+	_, address, _ := apikey.Parse(apikey.New("acme", "shop"))
+	key := holdfast.User{Organization: "acme", Mail: address, Role: holdfast.RoleOwner}
+	s.must(conn.Of(s.client).SubmitToDirectory(t.Context(), &command.PutUser{User: key}))
+	program := s.owner.(*caller).As([]holdfast.User{key}, "")
+	gala := do(s, organizer.CreateEvent, fileOf("gala"))
+	_, err := settlement.Lease(t.Context(), s.client, query.LeaseRequest{Shard: gala.Shard, Worker: "w", Max: 1,
+		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Mode: holdfast.ModeTest, Account: "acct_acme"})
+	s.must(err)
+	update := func(name string, pairs ...string) step {
+		version := do(s, organizer.GetEvent, organizer.EventRef{Event: name}).Version
+		return stepOf(organizer.UpdateEvent, organizer.EventUpdate{EventAction: organizer.EventAction{Event: name},
+			Version: version, EventFile: fileOf(name, pairs...)})
+	}
+
+	for name, checkout := range map[string]string{"by-invoice": "", "by-bank": "checkout: {mode: test, account: our-bank}\n"} {
+		do(s, organizer.CreateEvent, fileOf(name, paidOnSite, checkout))
+		action := organizer.EventAction{Event: name}
+		for _, op := range []organizer.Operation[organizer.EventAction, organizer.Event]{organizer.PublishEvent, organizer.OpenSale} {
+			s.refuses(s.owner, stepOf(op, action), holdfast.Invalid, "with its API key")
+			e, err := op.Call(t.Context(), program, action)
+			if err != nil || !strings.Contains(e.PaymentProblem, "buyers could not pay") {
+				t.Fatalf("%s of %s by a program: got %v and the warning %q, want only a warning", op.Name, name, err, e.PaymentProblem)
+			}
+		}
+		s.must(s.send(s.owner, update(name, paidOnSite, checkout, "20.00", "25.00")))
+		do(s, organizer.PauseSale, action)
+		if e := do(s, organizer.OpenSale, action); e.Sale != "open" {
+			t.Errorf("the sale of %s is %s after staff have resumed it, want open", name, e.Sale)
+		}
+	}
+
+	do(s, organizer.CreateEvent, fileOf("live", "mode: test", "mode: live"))
+	s.refuses(program, stepOf(organizer.OpenSale, organizer.EventAction{Event: "live"}), holdfast.Invalid, "in mode live")
+
+	do(s, organizer.OpenSale, organizer.EventAction{Event: "gala"})
+	s.refuses(program, update("gala", "acct_acme", "our-bank"), holdfast.Invalid, "buyers could not pay")
+	do(s, organizer.PauseSale, organizer.EventAction{Event: "gala"})
+	s.refuses(program, update("gala", "acct_acme", "our-bank"), holdfast.Invalid, "buyers could not pay")
 }
 
 func TestAnEarlyPriceAboveTheNormalOneGetsAdvice(t *testing.T) {

@@ -47,7 +47,7 @@ func init() {
 			err = c.apply(&p, in.Confirm)
 		}
 		return err
-	}, showApplied)
+	}, showWithPaymentProblem)
 	handle(organizer.ExportEvent, exportEvent)
 	handle(organizer.GetPicture, func(c *Call, _ *organizer.EventRef) (organizer.File, error) {
 		data, err := c.Client.Picture(c, c.Event.EventRef)
@@ -268,11 +268,11 @@ func createEvent(c *Call, in *organizer.EventFile) (organizer.Event, error) {
 	if err != nil {
 		return organizer.Event{}, err
 	}
-	return showApplied(c, in)
+	return showWithPaymentProblem(c, in)
 }
 
-// showApplied is showEvent for an event whose file was applied.
-func showApplied[In any](c *Call, _ *In) (organizer.Event, error) {
+// showWithPaymentProblem is showEvent with a warning if buyers could not pay.
+func showWithPaymentProblem[In any](c *Call, _ *In) (organizer.Event, error) {
 	e, err := c.DataClient.Event(c, c.Event.EventRef)
 	if err != nil {
 		return organizer.Event{}, err

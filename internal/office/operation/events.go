@@ -46,14 +46,16 @@ func init() {
 	})
 	handleChange(organizer.PublishEvent, func(c *Call, _ *organizer.EventAction) error {
 		if c.namesShow {
-			_, err := eventplan.PublishAll(c, c.Client, c.Event)
+			_, err := eventplan.PublishAll(c, c.Client, c.Event, c.User)
 			return err
 		}
-		_, err := eventplan.Publish(c, c.Client, c.Event.EventRef)
+		_, err := eventplan.Publish(c, c.Client, c.Event.EventRef, c.User)
 		return err
-	}, showEvent)
-	handleChange(organizer.OpenSale, func(c *Call, _ *organizer.EventAction) error {
-		err := eventcheck.Payable(&c.Event.Spec, c.Event.PaymentAccounts, false)
+	}, showWithPaymentProblem)
+	handleChange(organizer.OpenSale, func(c *Call, _ *organizer.EventAction) (err error) {
+		if c.Event.Sale == holdfast.SaleDraft { // staff may resume a sale that a program has opened
+			err = eventcheck.MayOpen(c.Event, c.User)
+		}
 		if err == nil {
 			err = c.publishDraft()
 		}
@@ -61,7 +63,7 @@ func init() {
 			return err
 		}
 		return c.send(&command.SetSale{State: holdfast.SaleOpen})
-	}, showEvent)
+	}, showWithPaymentProblem)
 	handleChange(organizer.PauseSale, func(c *Call, _ *organizer.EventAction) error {
 		return c.send(&command.SetSale{State: holdfast.SalePaused})
 	}, showEvent)

@@ -2146,7 +2146,7 @@ components:
         allocations: {items: {$ref: '#/components/schemas/AllocationCounts'}, type: array}
         extras: {items: {$ref: '#/components/schemas/TierCounts'}, type: array}
         phases: {items: {$ref: '#/components/schemas/Phase'}, type: array}
-        payment_problem: {type: string, description: 'Only after the event''s file was applied: why buyers could not pay, if they could not.'}
+        payment_problem: {type: string, description: 'Only after applying its file, publishing or opening: why buyers could not pay on this site, if they could not.'}
       additionalProperties: false
       type: object
       required: [event, name, title, show, shard, sale, version, revision, index, currency, holds, orders, total, sections, tiers, allocations, phases]
@@ -3393,7 +3393,7 @@ components:
         allocations: {items: {$ref: '#/components/schemas/AllocationCounts'}, type: array}
         extras: {items: {$ref: '#/components/schemas/TierCounts'}, type: array}
         phases: {items: {$ref: '#/components/schemas/Phase'}, type: array}
-        payment_problem: {type: string, description: 'Only after the event''s file was applied: why buyers could not pay, if they could not.'}
+        payment_problem: {type: string, description: 'Only after applying its file, publishing or opening: why buyers could not pay on this site, if they could not.'}
         changed: {type: integer, description: the number of seats that the request names}
       additionalProperties: false
       type: object
