@@ -191,6 +191,7 @@ func TestOnlyAProgramOpensASaleThatTheSiteTakesNoMoneyFor(t *testing.T) {
 	for name, checkout := range map[string]string{"by-invoice": "", "by-bank": "checkout: {mode: test, account: our-bank}\n"} {
 		do(s, organizer.CreateEvent, fileOf(name, paidOnSite, checkout))
 		action := organizer.EventAction{Event: name}
+		s.refuses(s.owner, stepOf(organizer.OpenQueue, action), holdfast.Invalid, "buyers could not pay")
 		for _, op := range []organizer.Operation[organizer.EventAction, organizer.Event]{organizer.PublishEvent, organizer.OpenSale} {
 			s.refuses(s.owner, stepOf(op, action), holdfast.Invalid, "with its API key")
 			e, err := op.Call(t.Context(), program, action)

@@ -52,14 +52,8 @@ func init() {
 		_, err := eventplan.Publish(c, c.Client, c.Event.EventRef, c.User)
 		return err
 	}, showWithPaymentProblem)
-	handleChange(organizer.OpenSale, func(c *Call, _ *organizer.EventAction) (err error) {
-		if c.Event.Sale == holdfast.SaleDraft { // staff may resume a sale that a program has opened
-			err = eventcheck.MayOpen(c.Event, c.User)
-		}
-		if err == nil {
-			err = c.publishDraft()
-		}
-		if err != nil {
+	handleChange(organizer.OpenSale, func(c *Call, _ *organizer.EventAction) error {
+		if err := c.prepareOpening(); err != nil {
 			return err
 		}
 		return c.send(&command.SetSale{State: holdfast.SaleOpen})
@@ -131,8 +125,14 @@ func showEvent[In any](c *Call, _ *In) (organizer.Event, error) {
 	return NewEvent(e), nil
 }
 
-// publishDraft publishes the event if it is still a draft. This fails if the draft lacks a date or venue.
-func (c *Call) publishDraft() error {
+// prepareOpening is the step before a sale or its waiting room opens. It refuses an event that buyers could not pay for,
+// and publishes a draft, which fails if that lacks a date or venue.
+func (c *Call) prepareOpening() error {
+	if c.Event.Sale == holdfast.SaleDraft { // staff may resume a sale that a program has opened
+		if err := eventcheck.MayOpen(c.Event, c.User); err != nil {
+			return err
+		}
+	}
 	if c.Event.Spec.Status != eventspec.StatusDraft {
 		return nil
 	}

@@ -13,7 +13,7 @@ import (
 func init() {
 	handle(organizer.GetQueue, showQueue[organizer.EventRef])
 	handleChange(organizer.OpenQueue, func(c *Call, _ *organizer.EventAction) error {
-		if err := c.publishDraft(); err != nil {
+		if err := c.prepareOpening(); err != nil {
 			return err
 		}
 		return queue.Open(c, c.Client, c.Event.EventRef)
