@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
 // This file has the functions that answer the reads of package query from a shard's state. The node has authorized the
@@ -353,7 +354,7 @@ func (sv *StateView) sendOrders(id holdfast.EventID, q query.Range, withPersons 
 	first, end := q.Within(len(slots))
 	var page query.OrderPage
 	size := 0
-	for slot, record := range s.orders.Each(slots[first:end]) {
+	for slot, record := range container.Each(&s.orders, slots[first:end]) {
 		if len(page.Orders) == ordersPerPage || size >= personBytesPerPage {
 			if err := send(page); err != nil {
 				return err

@@ -4,6 +4,7 @@ import (
 	"iter"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
 // This file finds the records of one event without looking at those of the others, so that a read costs the same whatever
@@ -11,16 +12,18 @@ import (
 // rebuildIndexes derives them, and checkByEvent verifies them.
 
 // ordersOf yields the orders of an event with their slots, in the order of sale.
-func (s *state) ordersOf(e *event) iter.Seq2[uint32, *orderRecord] { return s.orders.Each(e.orders) }
+func (s *state) ordersOf(e *event) iter.Seq2[uint32, *orderRecord] {
+	return container.Each(&s.orders, e.orders)
+}
 
 // paymentsOf yields the payments of an event, in the order of their slots.
 func (s *state) paymentsOf(e *event) iter.Seq2[uint32, *paymentRecord] {
-	return s.payments.Each(s.paymentLists.Slots(e.payments))
+	return container.Each(&s.payments, s.paymentLists.Slots(e.payments))
 }
 
 // effectsOf yields the effects of an event, in the order of their slots.
 func (s *state) effectsOf(e *event) iter.Seq2[uint32, *effectRecord] {
-	return s.effects.Each(s.effectLists.Slots(e.effects))
+	return container.Each(&s.effects, s.effectLists.Slots(e.effects))
 }
 
 // manualRefundsIn yields the manual refunds of an event, oldest first.

@@ -366,37 +366,37 @@ func (c *eventCopy) copyRecords() {
 		*event, copied = c.events[*event]
 		return copied
 	}
-	c.holds = to.holds.CopyFrom(&from.holds, func(h *holdRecord) bool { return renumber(&h.Event) })
-	c.orders = to.orders.CopyFrom(&from.orders, func(o *orderRecord) bool { return c.holds[o.Hold] != 0 })
-	c.buyers = to.buyers.CopyFrom(&from.buyers, func(b *buyerRecord) bool { return renumber(&b.Event) })
-	c.waitlist = to.waitlist.CopyFrom(&from.waitlist, func(w *waitlistEntry) bool {
+	c.holds = container.CopySlab(&to.holds, &from.holds, func(h *holdRecord) bool { return renumber(&h.Event) })
+	c.orders = container.CopySlab(&to.orders, &from.orders, func(o *orderRecord) bool { return c.holds[o.Hold] != 0 })
+	c.buyers = container.CopySlab(&to.buyers, &from.buyers, func(b *buyerRecord) bool { return renumber(&b.Event) })
+	c.waitlist = container.CopySlab(&to.waitlist, &from.waitlist, func(w *waitlistEntry) bool {
 		w.Buyer = c.buyers[w.Buyer]
 		return renumber(&w.Event)
 	})
-	c.payments = to.payments.CopyFrom(&from.payments, func(p *paymentRecord) bool { return renumber(&p.Event) })
-	c.effects = to.effects.CopyFrom(&from.effects, func(x *effectRecord) bool {
+	c.payments = container.CopySlab(&to.payments, &from.payments, func(p *paymentRecord) bool { return renumber(&p.Event) })
+	c.effects = container.CopySlab(&to.effects, &from.effects, func(x *effectRecord) bool {
 		x.Payment = c.payments[x.Payment]
 		x.Order = c.orders[x.Order]
 		x.NotBefore = c.convertTime(x.NotBefore)
 		return renumber(&x.Event)
 	})
-	to.promos.CopyFrom(&from.promos, func(p *promoRecord) bool { return renumber(&p.Event) })
+	container.CopySlab(&to.promos, &from.promos, func(p *promoRecord) bool { return renumber(&p.Event) })
 }
 
 func (c *eventCopy) linkHolds() {
-	for h := range c.to.holds.EditEach(c.holds) {
+	for h := range container.EditEach(&c.to.holds, c.holds) {
 		h.Buyer = c.buyers[h.Buyer]
 		h.Order = c.orders[h.Order]
 		h.Newer = c.holds[h.Newer]
 		h.Older = c.holds[h.Older]
 		h.Deadline = c.convertTime(h.Deadline)
 	}
-	for o := range c.to.orders.EditEach(c.orders) {
+	for o := range container.EditEach(&c.to.orders, c.orders) {
 		o.Hold = c.holds[o.Hold]
 		o.Payment = c.payments[o.Payment]
 		c.copyOrderParts(o)
 	}
-	for b := range c.to.buyers.EditEach(c.buyers) {
+	for b := range container.EditEach(&c.to.buyers, c.buyers) {
 		b.NewestHold = c.holds[b.NewestHold]
 		b.WaitlistSlot = c.waitlist[b.WaitlistSlot]
 		b.CoolDownUntil = c.convertTime(b.CoolDownUntil)
@@ -448,7 +448,7 @@ func (c *eventCopy) firstOrderFrom(old uint32) uint32 {
 }
 
 func (c *eventCopy) linkPayments() {
-	for p := range c.to.payments.EditEach(c.payments) {
+	for p := range container.EditEach(&c.to.payments, c.payments) {
 		p.Order = c.orders[p.Order]
 		p.Effect = c.effects[p.Effect]
 		if p.Seats != 0 {
@@ -471,22 +471,22 @@ func (c *eventCopy) copyPersons() {
 		return
 	}
 	copied := map[holdfast.HoldID]bool{}
-	for h := range c.to.holds.EditEach(c.holds) {
+	for h := range container.EditEach(&c.to.holds, c.holds) {
 		copied[h.ID] = true
 	}
-	for p := range c.to.payments.EditEach(c.payments) {
+	for p := range container.EditEach(&c.to.payments, c.payments) {
 		copied[p.Hold] = copied[p.Hold] || !p.Unmatched
 	}
-	for w := range c.to.waitlist.EditEach(c.waitlist) {
+	for w := range container.EditEach(&c.to.waitlist, c.waitlist) {
 		copied[w.Offer] = true
 	}
-	for o := range c.to.orders.EditEach(c.orders) {
+	for o := range container.EditEach(&c.to.orders, c.orders) {
 		details := c.to.detailsOf(o)
 		for _, x := range c.to.transfersOf(&details) {
 			copied[x.ID.Hold()] = true
 		}
 	}
-	c.to.persons.CopyFrom(&c.from.persons, func(p *personRecord) bool {
+	container.CopySlab(&c.to.persons, &c.from.persons, func(p *personRecord) bool {
 		if copied[p.Hold] {
 			p.First = putChunks(&c.to.chunks, readChunks(&c.from.chunks, p.First, int(p.Bytes), nil))
 		}

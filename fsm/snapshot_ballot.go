@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/codec"
+	"github.com/holdfast-db/holdfast/internal/state/container"
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
@@ -94,7 +95,7 @@ func (b *ballot) write(f *frame.Writer) {
 
 func (b *ballot) writeEntries(f *frame.Writer) {
 	var data []byte
-	b.entries.Write(f, func(entry *ballotEntry, f *frame.Writer) {
+	container.WriteSlab(f, &b.entries.Slab, func(entry *ballotEntry, f *frame.Writer) {
 		f.Bytes(entry.Buyer[:])
 		f.Bytes(entry.ID[:])
 		f.Bytes(entry.Mail[:])
@@ -174,7 +175,7 @@ func (b *ballot) readHall(f *frame.Reader, id holdfast.EventID) {
 
 func (b *ballot) readEntries(f *frame.Reader) {
 	t := &b.entries
-	t.Read(f, func(entry *ballotEntry, f *frame.Reader) {
+	container.ReadSlab(f, &t.Slab, func(entry *ballotEntry, f *frame.Reader) {
 		entry.Buyer = f.ID()
 		entry.ID = f.ID()
 		f.Bytes(entry.Mail[:])

@@ -180,7 +180,7 @@ func (s *state) readQueues(f *frame.Reader) {
 		q.read(f, s.events[index].id)
 		s.events[index].queue = q
 	}
-	s.waitlist.Read(f, (*waitlistEntry).read)
+	container.ReadSlab(f, &s.waitlist, (*waitlistEntry).read)
 	if f.Failed() {
 		return
 	}

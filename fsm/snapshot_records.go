@@ -81,12 +81,12 @@ func partName(part uint8) string { return cmp.Or(partNames[part], "unknown") }
 
 func writeSlab[T any](f *frame.Writer, part uint8, s *container.Slab[T], write func(*T, *frame.Writer)) {
 	f.Begin(part)
-	s.Write(f, write)
+	container.WriteSlab(f, s, write)
 }
 
 func readSlab[T any](f *frame.Reader, part uint8, s *container.Slab[T], read func(*T, *frame.Reader)) {
 	f.Begin(part)
-	s.Read(f, read)
+	container.ReadSlab(f, s, read)
 }
 
 func (h *holdRecord) write(f *frame.Writer) {

@@ -259,9 +259,9 @@ func (t *Table) indexUse(slot uint32) {
 // usesIn returns the uses of an event's codes.
 func (t *Table) usesIn(event uint16) iter.Seq2[uint32, *use] {
 	if int(event) >= t.usesOf.Len() {
-		return t.uses.Each(nil)
+		return container.Each(&t.uses, nil)
 	}
-	return t.uses.Each(t.useLists.Slots(*t.usesOf.At(uint32(event))))
+	return container.Each(&t.uses, t.useLists.Slots(*t.usesOf.At(uint32(event))))
 }
 
 // Release undoes Use: the hold no longer counts toward its access code's uses. It does nothing if the hold has no code.
@@ -347,7 +347,7 @@ func (t *Table) Freeze(pin *container.Pin) Table {
 // must call Rebuild afterwards.
 func (t *Table) CopyEvents(from *Table, events map[uint16]uint16) {
 	terms := map[uint32]uint32{} // maps an index in from.terms to its index in t.terms
-	slots := t.codes.CopyFrom(&from.codes, func(r *record) (copied bool) {
+	slots := container.CopySlab(&t.codes, &from.codes, func(r *record) (copied bool) {
 		if r.Event, copied = events[r.Event]; !copied {
 			return false
 		}
@@ -358,7 +358,7 @@ func (t *Table) CopyEvents(from *Table, events map[uint16]uint16) {
 		r.Terms = terms[r.Terms]
 		return true
 	})
-	t.uses.CopyFrom(&from.uses, func(u *use) bool {
+	container.CopySlab(&t.uses, &from.uses, func(u *use) bool {
 		u.Code = slots[u.Code]
 		return u.Code != 0
 	})
@@ -382,14 +382,14 @@ func (t *Table) Write(f *frame.Writer) {
 			f.U32(uint32(u))
 		}
 	}
-	t.codes.Write(f, func(r *record, f *frame.Writer) {
+	container.WriteSlab(f, &t.codes, func(r *record, f *frame.Writer) {
 		f.Bytes(r.Code[:])
 		f.U32(r.Uses)
 		f.U32(r.Terms)
 		f.U16(r.Event)
 		f.Bool(r.Revoked)
 	})
-	t.uses.Write(f, func(u *use, f *frame.Writer) {
+	container.WriteSlab(f, &t.uses, func(u *use, f *frame.Writer) {
 		f.Bytes(u.Hold[:])
 		f.U32(u.Code)
 	})
@@ -414,14 +414,14 @@ func (t *Table) Read(f *frame.Reader) {
 		}
 		t.terms = append(t.terms, terms)
 	}
-	t.codes.Read(f, func(r *record, f *frame.Reader) {
+	container.ReadSlab(f, &t.codes, func(r *record, f *frame.Reader) {
 		r.Code = f.ID()
 		r.Uses = f.U32()
 		r.Terms = f.U32()
 		r.Event = f.U16()
 		r.Revoked = f.Bool()
 	})
-	t.uses.Read(f, func(u *use, f *frame.Reader) {
+	container.ReadSlab(f, &t.uses, func(u *use, f *frame.Reader) {
 		u.Hold = f.ID()
 		u.Code = f.U32()
 	})

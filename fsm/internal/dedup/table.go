@@ -42,7 +42,7 @@ type Table struct {
 
 	lastWindowLen int    // size of the last dropped window; a size hint for new indexes
 	newestSpan    uint64 // span of the newest window
-	entryPool     *container.Pool[entry]
+	entryPool     *container.Pool[byte]
 	indexPool     *container.Pool[uint64]
 }
 
@@ -80,7 +80,7 @@ func NewTable(capacity int) Table {
 	return Table{
 		Capacity:  capacity,
 		windows:   make([]window, windowsMax),
-		entryPool: &container.Pool[entry]{},
+		entryPool: &container.Pool[byte]{},
 		indexPool: &container.Pool[uint64]{},
 	}
 }
@@ -133,7 +133,7 @@ func (t *Table) Add(id holdfast.CommandID, fingerprint uint32, outcome holdfast.
 	n := w.entries.Len()
 	if n == 0 {
 		w.span = span
-		w.entries = container.NewArray(t.entryPool)
+		w.entries = container.NewArray[entry](t.entryPool)
 		expected := max(t.lastWindowLen, t.windows[t.newestSpan%windowsMax].entries.Len())
 		w.index = container.NewIndex(expected+expected/8, t.indexPool)
 		t.newestSpan = span

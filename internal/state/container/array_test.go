@@ -1,10 +1,12 @@
 package container
 
 import (
+	"bytes"
 	"runtime"
 	"slices"
 	"sync"
 	"testing"
+	"unsafe"
 
 	"github.com/holdfast-db/holdfast/internal/state/invariant"
 	"pgregory.net/rapid"
@@ -33,10 +35,10 @@ func (f *frozenPages) check(t *rapid.T, stride int) {
 // keep the contents from the time when it was taken, and the array must have the latest values.
 func TestFrozenViewsDoNotChange(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		p := Array[uint64]{pool: &Pool[uint64]{}}
+		p := NewArray[uint64](&Pool[byte]{})
 		var now []uint64
 		var cuts []frozenPages
-		perPage := 1 << pageShift[uint64]()
+		perPage := 1 << pageShift(8)
 		t.Repeat(map[string]func(*rapid.T){
 			"grow": func(t *rapid.T) {
 				n := len(now) + rapid.IntRange(0, 3*perPage).Draw(t, "by")
@@ -93,7 +95,7 @@ func TestFrozenViewsDoNotChange(t *testing.T) {
 // nothing is copied.
 func TestPagesAreCopiedOnlyWhileShared(t *testing.T) {
 	var p Array[uint64]
-	p.Grow(3 << pageShift[uint64]())
+	p.Grow(3 << pageShift(8))
 	moved := func(i uint32) bool {
 		before := p.At(i)
 		*p.Edit(i)++
@@ -117,7 +119,7 @@ func TestPagesAreCopiedOnlyWhileShared(t *testing.T) {
 		t.Error("the first view shares the second page, so it must be copied")
 	}
 	first.Release()
-	if moved(1200) || p.views != nil {
+	if moved(1200) || p.pages.views != nil {
 		t.Error("after all views were released, nothing must be copied")
 	}
 }
@@ -167,6 +169,45 @@ func TestInvalidAccessPanics(t *testing.T) {
 		"write beyond":              func() { *p.Edit(1)++ },
 		"growing to a smaller size": func() { p.Grow(0) },
 	})
+}
+
+// The garbage collector would free what an item points to, because it does not scan the pages.
+func TestItemsWithPointersAreRefused(t *testing.T) {
+	type nested struct {
+		number uint8
+		texts  [2]struct{ text string }
+	}
+	wantPanics(t, map[string]func(){
+		"a pointer":       func() { new(Array[*int]).Grow(1) },
+		"a slice":         func() { new(Array[[]byte]).Grow(1) },
+		"a map":           func() { new(Array[map[int]int]).Grow(1) },
+		"a function":      func() { new(Array[func()]).Grow(1) },
+		"an interface":    func() { new(Array[any]).Grow(1) },
+		"a nested string": func() { new(Slab[nested]).Add(nested{}) },
+	})
+}
+
+// Items whose size does not divide that of a page must be aligned, and must not overlap.
+func TestItemsOfAnOddSize(t *testing.T) {
+	type item struct {
+		number uint64
+		bytes  [91]byte
+	}
+	filled := func(i uint32) item { return item{uint64(i), [91]byte(bytes.Repeat([]byte{byte(i)}, 91))} }
+	var a Array[item]
+	const count = 5000
+	for i := range uint32(count) {
+		a.Grow(int(i) + 1)
+		if *a.At(i) != (item{}) || uintptr(unsafe.Pointer(a.At(i)))%unsafe.Alignof(item{}) != 0 {
+			t.Fatalf("the new item %d is %v at %p, want zeros at an aligned address", i, *a.At(i), a.At(i))
+		}
+		*a.Edit(i) = filled(i)
+	}
+	for i := range uint32(count) {
+		if got, want := *a.At(i), filled(i); got != want {
+			t.Fatalf("item %d is %v, want %v", i, got, want)
+		}
+	}
 }
 
 func wantPanics(t *testing.T, bugs map[string]func()) {

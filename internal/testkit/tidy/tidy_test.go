@@ -112,11 +112,11 @@ var bannedInMachines = map[string]string{
 
 // bannedExcept lists the files and folders that may import a banned package, with the reason.
 var bannedExcept = map[string]string{
-	"internal/state/container/array.go": `"sync/atomic"`, // its copy-on-write views are released from other goroutines
-	"fsm/holdfast":                      `"time"`,        // for time.Duration
-	"internal/protocol/query":           `"time"`,        // for time.Duration
-	"fsm/view":                          `"time"`,        // for time.Time
-	"internal/testkit/refmodel":         `"time"`,        // for time.Duration; only tests and checks run the model
+	"internal/state/container/sharing.go": `"sync/atomic"`, // its copy-on-write views are released from other goroutines
+	"fsm/holdfast":                        `"time"`,        // for time.Duration
+	"internal/protocol/query":             `"time"`,        // for time.Duration
+	"fsm/view":                            `"time"`,        // for time.Time
+	"internal/testkit/refmodel":           `"time"`,        // for time.Duration; only tests and checks run the model
 }
 
 func checkMachineFile(name string, f *ast.File) (violations []string) {
