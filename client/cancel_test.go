@@ -338,7 +338,7 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 		if read, _ := request.(*api.ReadRequest); read.GetRead() != query.LeaseEffects.Name {
 			return err
 		}
-		lease, _ := query.LeaseEffects.DecodeAnswer(reply.(*api.ReadAnswer).GetAnswer(), query.Origin{})
+		lease, _ := query.DecodeAnswer(query.LeaseEffects, reply.(*api.ReadAnswer).GetAnswer(), query.Origin{})
 		if len(lease.Effects) > 0 {
 			cancel()
 			return status.FromContextError(ctx.Err()).Err()

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"sync"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -181,7 +182,7 @@ const quickPartsMax = 10_000
 // readEvent reads the event of a call, in a turn if it was unusually large when it was last read.
 func (a *caller) readEvent(ctx context.Context, row *organizer.Row, name string) (e view.Event, err error) {
 	ref := ParseEventRef(name)
-	if _, isLarge := a.largeEvents.Load(ref); isLarge && !row.Unlimited && len(a.roles) > 0 {
+	if a.largeEvents.has(ref) && !row.Unlimited && len(a.roles) > 0 {
 		done, err := a.Budget.Begin(ctx, budget.Party{Organization: a.roles[0].Organization}, budget.Hall, 0)
 		if err != nil {
 			return e, err
@@ -192,11 +193,38 @@ func (a *caller) readEvent(ctx context.Context, row *organizer.Row, name string)
 	switch {
 	case row.Unlimited:
 	case e.Spec.Parts() > quickPartsMax:
-		a.largeEvents.Store(ref, nil)
+		a.largeEvents.add(ref)
 	case err == nil, errors.Is(err, holdfast.NotFound):
-		a.largeEvents.Delete(ref)
+		a.largeEvents.remove(ref)
 	}
 	return e, err
+}
+
+// eventSet is safe for concurrent use, and its zero value is empty.
+type eventSet struct {
+	mu     sync.Mutex
+	events map[holdfast.EventRef]bool
+}
+
+func (s *eventSet) has(event holdfast.EventRef) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.events[event]
+}
+
+func (s *eventSet) add(event holdfast.EventRef) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.events == nil {
+		s.events = map[holdfast.EventRef]bool{}
+	}
+	s.events[event] = true
+}
+
+func (s *eventSet) remove(event holdfast.EventRef) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.events, event)
 }
 
 type byteCounter int64

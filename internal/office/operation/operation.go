@@ -12,7 +12,6 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -71,7 +70,7 @@ type Service struct {
 	clients       userClients
 	doorLists     cache.Cache[holdfast.EventID, []byte] // compressed
 	scannedEvents Recent[view.Event]
-	largeEvents   sync.Map // has a holdfast.EventRef for each event that needs a turn: see readEvent
+	largeEvents   eventSet // the events that need a turn: see readEvent
 }
 
 // New returns a Service, which the caller must close.

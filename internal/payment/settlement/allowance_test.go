@@ -122,7 +122,7 @@ func TestAYearStaysWithinTheAllowanceOfReads(t *testing.T) {
 		defer w.Close()
 		w.books = y
 		w.limiter.accountID = func() string { return "" } // so it asks no cluster
-		w.identityByShard.Store(holdfast.ShardID(1), holdfast.ClusterIdentity{Cluster: "main"})
+		w.identityByShard.set(1, holdfast.ClusterIdentity{Cluster: "main"})
 		w.executor.Owns = func(context.Context, holdfast.EventRef) (bool, error) { return true, nil }
 		r := newReconciler(w)
 

@@ -95,8 +95,8 @@ func (w *Worker) findPaidOrder(
 // The values are cached from the shard's last answer to LeaseEffects, so the epoch may be out of date for a few seconds
 // after a restore.
 func (w *Worker) ClusterIdentity(ctx context.Context, shard holdfast.ShardID) (holdfast.ClusterIdentity, error) {
-	if id, ok := w.identityByShard.Load(shard); ok {
-		return id.(holdfast.ClusterIdentity), nil
+	if id, ok := w.identityByShard.get(shard); ok {
+		return id, nil
 	}
 	// Use a lease request to learn the cluster's identity, which is part of every response. With Max left at 0, the
 	// request takes no tasks from the outbox.
@@ -104,6 +104,6 @@ func (w *Worker) ClusterIdentity(ctx context.Context, shard holdfast.ShardID) (h
 	if err != nil {
 		return holdfast.ClusterIdentity{}, err
 	}
-	w.identityByShard.Store(shard, lease.ClusterIdentity)
+	w.identityByShard.set(shard, lease.ClusterIdentity)
 	return lease.ClusterIdentity, nil
 }

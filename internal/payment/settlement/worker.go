@@ -107,7 +107,29 @@ type Worker struct {
 	// identityByShard caches the holdfast.ClusterIdentity that each shard has reported. The identity is the prefix of our
 	// idempotency keys at the provider. It distinguishes our payments from those of other clusters that use the same
 	// account.
-	identityByShard sync.Map
+	identityByShard shardIdentities
+}
+
+// shardIdentities is safe for concurrent use, and its zero value is empty.
+type shardIdentities struct {
+	mu  sync.Mutex
+	all map[holdfast.ShardID]holdfast.ClusterIdentity
+}
+
+func (s *shardIdentities) get(shard holdfast.ShardID) (holdfast.ClusterIdentity, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	id, ok := s.all[shard]
+	return id, ok
+}
+
+func (s *shardIdentities) set(shard holdfast.ShardID, id holdfast.ClusterIdentity) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.all == nil {
+		s.all = map[holdfast.ShardID]holdfast.ClusterIdentity{}
+	}
+	s.all[shard] = id
 }
 
 // New returns a worker. It asks the provider which account the API keys belong to, so that payments of other accounts
@@ -412,7 +434,7 @@ func (w *Worker) runShard(ctx context.Context, shard holdfast.ShardID, service e
 			continue
 		}
 		if lease.Cluster != "" {
-			w.identityByShard.Store(shard, lease.ClusterIdentity)
+			w.identityByShard.set(shard, lease.ClusterIdentity)
 		}
 		for _, e := range lease.Effects {
 			if inFlight.add(e.ID) {

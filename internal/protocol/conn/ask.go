@@ -58,7 +58,7 @@ func ask[Q, A any](ctx context.Context, r *readState, read query.Read[Q, A], q Q
 	if err != nil {
 		return none, err
 	}
-	answer, err := read.DecodeAnswer(m.GetAnswer(), r.origin(m))
+	answer, err := query.DecodeAnswer(read, m.GetAnswer(), r.origin(m))
 	if err != nil {
 		return none, WithOp(opOf(read.Row), err)
 	}
@@ -194,7 +194,7 @@ func readPagesOnce[Q, A any](ctx context.Context, r *readState, read query.Read[
 		} else if err != nil {
 			return err
 		}
-		if page, err := read.DecodeAnswer(m.GetAnswer(), r.origin(m)); err != nil || !use(page) {
+		if page, err := query.DecodeAnswer(read, m.GetAnswer(), r.origin(m)); err != nil || !use(page) {
 			return err
 		}
 	}

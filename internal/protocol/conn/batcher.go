@@ -53,16 +53,34 @@ type batchedRequest[Q, A any] struct {
 	done    chan struct{} // closed when answer or err is set
 }
 
+// batchers has the batchers of a Conn, whatever their types. It is safe for concurrent use.
+type batchers struct {
+	mu    sync.Mutex
+	byKey map[batcherKey]any
+}
+
+// get returns the batcher with this key, and calls create if there is none.
+func (all *batchers) get(key batcherKey, create func() any) any {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	found, ok := all.byKey[key]
+	if !ok {
+		if all.byKey == nil {
+			all.byKey = map[batcherKey]any{}
+		}
+		found = create()
+		all.byKey[key] = found
+	}
+	return found
+}
+
 // Ask sends a request to one member, without a retry. Concurrent requests with an equal group, which must be
 // comparable, may share a call. That call always starts after Ask was called. If ctx ends first, the member may still
 // get the request.
 func (m *BatchMethod[Q, A]) Ask(ctx context.Context, c *Conn, cc *grpc.ClientConn, group any, request Q) (none A,
 	_ error) {
-	found, ok := c.batchers.Load(batcherKey{m, cc, group})
-	if !ok {
-		found, _ = c.batchers.LoadOrStore(batcherKey{m, cc, group}, &batcher[Q, A]{BatchMethod: m, conn: c, cc: cc})
-	}
-	b := found.(*batcher[Q, A])
+	create := func() any { return &batcher[Q, A]{BatchMethod: m, conn: c, cc: cc} }
+	b := c.batchers.get(batcherKey{m, cc, group}, create).(*batcher[Q, A])
 	b.mu.Lock()
 	if now := time.Now(); !b.busy && !now.Before(b.nextSend) {
 		b.busy = true

@@ -45,13 +45,13 @@ type Conn struct {
 
 	routes        routes
 	descriptions  descriptions
+	events        eventCache
+	batchers      batchers
 	calls         sync.Pool                  // pool of *call
-	batchers      sync.Map                   // *batcher by batcherKey
 	recentMembers atomic.Pointer[memberList] // for AskMajority; nil after a failure
 
 	// These caches are copy-on-write: writers hold mu, and readers need no lock.
 	shardConns  atomic.Pointer[map[holdfast.ShardID]*shardConn]
-	events      eventCache
 	movedEvents atomic.Pointer[map[holdfast.EventID]holdfast.ShardID] // the new shard of each event that has moved
 
 	mu     sync.Mutex

@@ -11,19 +11,42 @@ import (
 
 // eventCache maps event names and ids to fully resolved EventRefs. It is safe for concurrent use.
 type eventCache struct {
-	byName sync.Map // string to holdfast.EventRef
-	byID   sync.Map // holdfast.EventID to holdfast.EventRef
+	mu     sync.RWMutex
+	byName map[string]holdfast.EventRef
+	byID   map[holdfast.EventID]holdfast.EventRef
 }
 
-func (n *eventCache) find(event holdfast.EventRef) (holdfast.EventRef, bool) {
-	var found any
+func (n *eventCache) find(event holdfast.EventRef) (found holdfast.EventRef, ok bool) {
+	n.mu.RLock()
+	defer n.mu.RUnlock()
 	if event.ID != 0 {
-		found, _ = n.byID.Load(event.ID)
+		found, ok = n.byID[event.ID]
 	} else {
-		found, _ = n.byName.Load(event.Name)
+		found, ok = n.byName[event.Name]
 	}
-	ref, ok := found.(holdfast.EventRef)
-	return ref, ok
+	return found, ok
+}
+
+func (n *eventCache) add(e *holdfast.EventSummary) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.byID == nil {
+		n.byID = map[holdfast.EventID]holdfast.EventRef{}
+		n.byName = map[string]holdfast.EventRef{}
+	}
+	n.byID[e.ID] = e.EventRef
+	if e.Published {
+		n.byName[e.Name] = e.EventRef
+	} else if n.byName[e.Name].ID < e.ID {
+		delete(n.byName, e.Name) // the name has passed to this draft
+	}
+}
+
+func (n *eventCache) remove(ref holdfast.EventRef) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	delete(n.byName, ref.Name)
+	delete(n.byID, ref.ID)
 }
 
 // Resolve fills in the ID and Shard of an EventRef, from the cache or by asking the cluster.
@@ -106,25 +129,13 @@ func (c *Conn) FindEvents(
 // CacheEvents adds events to the cache. It does not cache a draft's name: any client may delete the draft and reuse the
 // name.
 func (c *Conn) CacheEvents(events ...holdfast.EventSummary) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, e := range events {
-		c.events.byID.Store(e.ID, e.EventRef)
-		if e.Published {
-			c.events.byName.Store(e.Name, e.EventRef)
-		} else if known, _ := c.events.find(holdfast.EventRef{Name: e.Name}); known.ID < e.ID {
-			c.events.byName.Delete(e.Name) // the name has passed to this draft
-		}
+	for i := range events {
+		c.events.add(&events[i])
 	}
 }
 
 // EvictEvent removes an event from the cache.
-func (c *Conn) EvictEvent(ref holdfast.EventRef) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.events.byName.Delete(ref.Name)
-	c.events.byID.Delete(ref.ID)
-}
+func (c *Conn) EvictEvent(ref holdfast.EventRef) { c.events.remove(ref) }
 
 // DeletedError is the error for a request about a draft that was deleted.
 func DeletedError(op, name string) error {

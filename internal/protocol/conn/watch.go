@@ -91,7 +91,7 @@ func (w *watchState) follow(ctx context.Context) (done bool, err error) {
 		if m, err = receive(&w.readState, address, watchStaleMax, cancel, changes.Recv); err != nil {
 			break
 		}
-		c, err := query.Watch.DecodeAnswer(m.GetAnswer(), w.origin(m))
+		c, err := query.DecodeAnswer(query.Watch, m.GetAnswer(), w.origin(m))
 		revision := c.Revision
 		switch {
 		case err != nil:

@@ -54,19 +54,19 @@ type Origin struct {
 	At    holdfast.LogPosition
 }
 
-// DecodeAnswer decodes an answer or a page, and fills in what does not travel inside it:
+// DecodeAnswer decodes an answer or a page of a read, and fills in what does not travel inside it:
 //
 //   - each holdfast.LogPosition;
 //   - each holdfast.EventRef that is zero, and the shard of the others;
 //   - the Layout of a view.Event.
-func (r Read[Q, A]) DecodeAnswer(b []byte, from Origin) (answer A, err error) {
+func DecodeAnswer[Q, A any](r Read[Q, A], b []byte, from Origin) (answer A, err error) {
 	if err := r.DecodeAnswerInto(&answer, b, from); err != nil {
 		return *new(A), err
 	}
 	return answer, nil
 }
 
-// DecodeAnswerInto is like Read.DecodeAnswer. answer must point to the zero value of the row's answer type.
+// DecodeAnswerInto is like DecodeAnswer. answer must point to the zero value of the row's answer type.
 func (r *Row) DecodeAnswerInto(answer any, b []byte, from Origin) error {
 	err := codec.DecodeAnswer(b, answer)
 	if err == nil && r.complete != nil {

@@ -110,7 +110,7 @@ func TestTheLargestLeaseRequestFits(t *testing.T) {
 func TestEveryWallTimeArrives(t *testing.T) {
 	for _, ms := range []int64{math.MinInt64, 0, 1, 1_798_000_000_123, 1_798_000_000_999, math.MaxInt64} {
 		sent := holdfast.Order{SoldAt: holdfast.WallTime(ms)}
-		if got, err := Order.DecodeAnswer(codec.EncodeAnswer(sent), Origin{}); err != nil || got.SoldAt != sent.SoldAt {
+		if got, err := DecodeAnswer(Order, codec.EncodeAnswer(sent), Origin{}); err != nil || got.SoldAt != sent.SoldAt {
 			t.Errorf("%v arrived as %v, %v", sent.SoldAt, got.SoldAt, err)
 		}
 	}
