@@ -95,9 +95,6 @@ func (m *Machine) setMailHash(order uint32, mail holdfast.MailHash) {
 }
 
 func (s *state) indexSale(x *orderindex.Index, e *event, o *orderRecord) {
-	if o.Kind == holdfast.SoldByMove && o.Receipt == 0 { // its tickets were sold for another date
-		return
-	}
 	details := s.detailsOf(o)
 	sale := s.saleEntry(o, &details)
 	s.addToSums(x, e, o, &details.Quote, &sale, orderindex.Sum{Orders: 1})
@@ -122,6 +119,9 @@ func (s *state) indexManualRefund(x *orderindex.Index, e *event, r *manualRefund
 // starting from those of `first`.
 func (s *state) addToSums(x *orderindex.Index, e *event, o *orderRecord, q *eventspec.Quote, entry *entryRecord,
 	first orderindex.Sum) {
+	if o.Kind == holdfast.SoldByMove && entry.Receipt == 0 { // the order that has paid counts the tickets, sold or refunded
+		return
+	}
 	isSale := entry.Kind == holdfast.LedgerSale
 	for index, t := range s.ticketsOf(o) {
 		switch {
