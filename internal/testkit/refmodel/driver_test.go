@@ -37,7 +37,7 @@ type driver struct {
 
 	watched map[holdfast.EventID]*mirror
 	reached reachedPairs
-	seen    map[string]bool // what has happened in ballots
+	seen    map[string]bool // what has happened in ballots, and what compareIndexes has met
 	trace   []tracedCommand
 }
 
@@ -336,6 +336,7 @@ func (d *driver) restore(t *dice) {
 	d.answering = restart(t.T, d.cfg, d.answering)
 	d.model.hashRequested = false // snapshots do not record that the last entry asked for a state hash
 	d.verify(t)
+	d.compareIndexes(t)
 }
 
 // restart returns a machine restored from a snapshot of m, and checks that both have the same state hash.

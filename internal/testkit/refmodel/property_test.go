@@ -161,6 +161,7 @@ func (d *driver) endRun(t *dice) {
 	for _, d.shard = range d.shards {
 		d.weeksLater(t)
 		d.verifyReplica(t)
+		d.compareIndexes(t)
 	}
 }
 
