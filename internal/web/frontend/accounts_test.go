@@ -218,16 +218,21 @@ func TestHangingAccountDelaysNoOther(t *testing.T) {
 	w.awaitBooks(w.acme, 5000)
 }
 
+// stripeSignature returns the header with which Stripe would sign a webhook now.
+func stripeSignature(secret string, body []byte) string {
+	mac := hmac.New(sha256.New, []byte(secret))
+	now := time.Now().Unix()
+	fmt.Fprintf(mac, "%d.%s", now, body)
+	return fmt.Sprintf("t=%d,v1=%x", now, mac.Sum(nil))
+}
+
 // postWebhook posts an event as Stripe does, and returns the status of the answer.
 func postWebhook(t *testing.T, address, secret string, event any) int {
 	body, err := json.Marshal(event)
 	must(t, err)
-	mac := hmac.New(sha256.New, []byte(secret))
-	now := time.Now().Unix()
-	fmt.Fprintf(mac, "%d.%s", now, body)
 	r, err := http.NewRequestWithContext(t.Context(), "POST", address, strings.NewReader(string(body)))
 	must(t, err)
-	r.Header.Set("Stripe-Signature", fmt.Sprintf("t=%d,v1=%x", now, mac.Sum(nil)))
+	r.Header.Set("Stripe-Signature", stripeSignature(secret, body))
 	answer, err := http.DefaultClient.Do(r)
 	must(t, err)
 	answer.Body.Close()
