@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/input/jsonsize"
 )
 
 // Form is one step's form for one request. It is not safe for concurrent use.
@@ -48,6 +49,8 @@ const (
 	newRow     = "#"
 	newRowsMax = 100
 	removeKey  = ".remove" // after a row's name: the box that removes it
+	// savedValuesMax limits the values in the input "saved". It is far above the inputs that a posted form can have.
+	savedValuesMax = 1 << 17
 )
 
 // New returns a step's form, filled in from a stored event, or from a show and its dates.
@@ -158,7 +161,7 @@ func (f *Form) Read(posted url.Values) {
 	loaded := f.saved
 	if text := posted.Get("saved"); text != "" {
 		loaded = nil
-		if err := json.Unmarshal([]byte(text), &loaded); err != nil {
+		if jsonsize.Values([]byte(text)) > savedValuesMax || json.Unmarshal([]byte(text), &loaded) != nil {
 			f.Fail("", "the form is damaged")
 		}
 	}

@@ -60,3 +60,11 @@ func TestPassingOnAndResaleCanBeSet(t *testing.T) {
 		t.Errorf("%v: transfers %+v, resale %+v", f.Mistakes(), s.Transfers, s.Resale)
 	}
 }
+
+func TestAFormWithTooManySavedValuesIsNotDecoded(t *testing.T) {
+	f := Draft("eur")
+	f.Read(url.Values{"saved": {"{" + strings.Repeat(`"a":"",`, 300_000) + `"a":""}`}})
+	if got := strings.Join(f.general, "; "); got != "the form is damaged" {
+		t.Errorf("got the mistakes %q, want that the form is damaged", got)
+	}
+}

@@ -39,9 +39,13 @@ var ErrRate = errors.New("over the rate limit")
 // BodyBytesMax returns the limit of the JSON body of an operation's request.
 func BodyBytesMax(row *organizer.Row) int64 { return cmp.Or(row.BodyBytesMax, smallRequestBytesMax) }
 
+// BodyValuesMax returns the limit of the values in that body. The densest honest body, a list of the shortest access
+// codes, has nine bytes for each.
+func BodyValuesMax(row *organizer.Row) int { return int(BodyBytesMax(row) / 8) }
+
 // Admit is As for one request whose body has not been read yet: it applies the limits first. bodyBytes is the length of
-// the body, or negative if that is not known. The caller must read at most BodyBytesMax, call the row once, and then
-// call done.
+// the body, or negative if that is not known. The caller must read at most BodyBytesMax and BodyValuesMax, call the
+// row once, and then call done.
 func (s *Service) Admit(roles []holdfast.User, organization string, row *organizer.Row,
 	bodyBytes int64) (_ organizer.Caller, done func(), err error) {
 	a := &caller{Service: s, roles: roles, organization: organization, admitted: true}

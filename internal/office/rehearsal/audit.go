@@ -28,6 +28,7 @@ type evidence struct {
 	confirmed      []Purchase
 	unconfirmed    map[holdfast.HoldID]bool // holds whose buyers left without learning whether they had paid
 	holdViolations []string                 // holds that ended earlier than their buyers were told
+	moreViolations int                      // such holds that are not listed
 
 	buyers, answered int // visitors who were to come, and those whose visit came to an end
 
@@ -53,6 +54,7 @@ func (d *Director) collectEvidence(ctx context.Context, told *Told) (evidence, e
 		confirmed:        told.Confirmed,
 		unconfirmed:      map[holdfast.HoldID]bool{},
 		holdViolations:   told.HoldViolations,
+		moreViolations:   told.MoreViolations,
 		visits:           told.Visits,
 		queueNumbers:     told.QueueNumbers,
 		duplicateNumbers: told.DuplicateNumbers,
@@ -442,11 +444,12 @@ func (r *Audit) checkConfirmedSales(e evidence) {
 			r.UnexplainedOrders++
 		}
 	}
-	r.LostAcknowledged = lost + len(e.holdViolations)
+	endedEarly := len(e.holdViolations) + e.moreViolations
+	r.LostAcknowledged = lost + endedEarly
 	r.Check("every confirmed sale exists", lost == 0, "%d of %d orders confirmed to buyers are missing or different",
 		lost, len(e.confirmed))
-	r.Check("no hold ended early", len(e.holdViolations) == 0, "%d holds ended before their time%s",
-		len(e.holdViolations), firstExample(e.holdViolations))
+	r.Check("no hold ended early", endedEarly == 0, "%d holds ended before their time%s",
+		endedEarly, firstExample(e.holdViolations))
 	r.Check("every order belongs to a known buyer", r.UnexplainedOrders == 0,
 		"%d of %d orders are unexplained; %d buyers left without waiting for the answer",
 		r.UnexplainedOrders, len(e.orders), len(e.unconfirmed))

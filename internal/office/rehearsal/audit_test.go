@@ -115,6 +115,7 @@ func TestAuditDetectsEachError(t *testing.T) {
 		{"an order has another buyer", func(e *evidence) { e.orders[0].Buyer = stranger }, "no seat was sold twice"},
 		{"a confirmed sale is missing", func(e *evidence) { e.orders = e.orders[1:] }, "every confirmed sale exists"},
 		{"an order lacks a seat", func(e *evidence) { e.orders[0].Seats = e.orders[0].Seats[1:] }, "every confirmed sale exists"},
+		{"a hold that is not listed ended early", func(e *evidence) { e.moreViolations = 1 }, "no hold ended early"},
 		{"a hold ended early", func(e *evidence) { e.holdViolations = []string{"an example"} }, "no hold ended early"},
 		{"an order without a known buyer", func(e *evidence) { e.confirmed = e.confirmed[1:] }, "every order belongs to a known buyer"},
 		{"an order costs more than the buyer was told", func(e *evidence) { e.orders[0].Amount.AmountMinor++ }, "order totals match what buyers were told"},

@@ -40,11 +40,12 @@ type Config struct {
 type Director struct {
 	cfg Config
 
-	mu       sync.Mutex
-	progress Progress
-	machines []*machine
-	told     Told
-	results  organizer.CrowdResults
+	mu        sync.Mutex
+	progress  Progress
+	machines  []*machine
+	told      Told
+	keptBytes int64 // of told
+	results   organizer.CrowdResults
 
 	changed chan struct{} // wakes Run when a machine has reached a stage; capacity 1
 	watch   watch         // only Run uses it
@@ -64,6 +65,21 @@ func NewDirector(cfg Config) *Director {
 }
 
 func (d *Director) room() *view.Event { return &d.cfg.Dates[0] }
+
+// Seats returns the number of seats on all dates.
+func (d *Director) Seats() (seats int) {
+	for i := range d.cfg.Dates {
+		seats += d.cfg.Dates[i].Spec.Units()
+	}
+	return seats
+}
+
+// MemoryBytes returns the most memory that the crowd's results take, if one Delivery is decoded at a time.
+func (d *Director) MemoryBytes() int64 {
+	// A slice that grows is in memory twice, the second time a quarter larger.
+	const decodingBytes = 3*DeliveryBytesMax + DeliveryValuesMax*purchaseBytes*9/4
+	return keptBytesMax(d.cfg.Plan.Visitors, d.Seats())*3/2 + decodingBytes
+}
 
 // Result is the result of a sale.
 type Result struct {
@@ -318,16 +334,19 @@ func (d *Director) Deliver(_ context.Context, in Delivery) (Progress, error) {
 	}
 	m := d.machines[in.Machine]
 	visitors := d.cfg.Plan.Visitors
+	keptBytes := d.keptBytes + in.Told.keptBytes()
 	switch {
 	case in.Part < m.parts: // a repeat
 		return d.progress, nil
 	case in.Part > m.parts, m.stage == Delivered:
 		return Progress{}, apierror.Invalid("part", "part %d of the results is not the next", in.Part)
-	case in.Told.longest() > itemsPerPart, m.parts > visitors/d.cfg.Plan.Machines/itemsPerPart+1:
+	case in.Told.longest() > itemsPerPart, m.parts > visitors/d.cfg.Plan.Machines/itemsPerPart+1,
+		keptBytes > keptBytesMax(visitors, d.Seats()):
 		return Progress{}, apierror.Invalid("told", "these are the results of more than %d visitors", visitors)
 	}
 
 	m.parts++
+	d.keptBytes = keptBytes
 	d.told.add(in.Told)
 	d.hear(m, AllArrived)
 	if in.Results != nil {
@@ -336,9 +355,6 @@ func (d *Director) Deliver(_ context.Context, in Delivery) (Progress, error) {
 	}
 	return d.progress, nil
 }
-
-// strainBytesMax limits the words of a machine that go into the report.
-const strainBytesMax = 200
 
 func addResults(sum, part *organizer.CrowdResults) {
 	sum.Answered += part.Answered
@@ -350,7 +366,7 @@ func addResults(sum, part *organizer.CrowdResults) {
 	sum.Checkout = higher(sum.Checkout, part.Checkout)
 	sum.Polls += part.Polls
 	sum.PollsCached += part.PollsCached
-	sum.Strain = cmp.Or(sum.Strain, part.Strain[:min(len(part.Strain), strainBytesMax)])
+	sum.Strain = cmp.Or(sum.Strain, shorten(part.Strain))
 }
 
 func higher(a, b organizer.Percentiles) organizer.Percentiles {

@@ -21,8 +21,15 @@ const Path = "/api/v1/rehearsals/"
 // ProviderPath is where the test payment provider is.
 const ProviderPath = "/provider"
 
-// MessageBytesMax limits a request to the director.
-const MessageBytesMax = 1 << 20
+// The limits of a request to the director, in bytes and in values as package jsonsize counts them.
+const (
+	// DeliveryBytesMax is what proxies allow by default.
+	DeliveryBytesMax  = 1 << 20
+	DeliveryValuesMax = 32 * itemsPerPart // enough if orders have 16 seats on average
+	// MessageBytesMax and MessageValuesMax apply to the other requests.
+	MessageBytesMax  = 1 << 10
+	MessageValuesMax = 16
+)
 
 // The headers of the crowd's requests for the copy, and of their responses.
 const (

@@ -97,7 +97,7 @@ func TestTheLongestReportFitsTheDirectoryAndEscapesItsTexts(t *testing.T) {
 }
 
 func TestResultsArriveInPartsAndOnlyOnce(t *testing.T) {
-	told := Told{QueueNumbers: 2500, HoldViolations: []string{"early"}}
+	told := Told{QueueNumbers: 2500, MoreViolations: 2, HoldViolations: []string{"early"}}
 	for n := range 2500 {
 		told.Visits = append(told.Visits, Visit{Number: holdfast.QueueNumber(n)})
 	}
@@ -121,5 +121,15 @@ func TestResultsArriveInPartsAndOnlyOnce(t *testing.T) {
 	_, _ = d.Deliver(t.Context(), Delivery{Part: 3}) // the limit is rounded up
 	if _, err := d.Deliver(t.Context(), Delivery{Part: 4}); err == nil {
 		t.Error("a machine can deliver without end")
+	}
+}
+
+func TestViolationsThatAreNotKeptAreCounted(t *testing.T) {
+	var told Told
+	for range 3 {
+		told.add(Told{HoldViolations: make([]string, 70)})
+	}
+	if kept, more := len(told.HoldViolations), told.MoreViolations; kept != 100 || more != 110 {
+		t.Errorf("got %d violations and %d more, want 100 and 110", kept, more)
 	}
 }

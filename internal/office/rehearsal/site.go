@@ -2,6 +2,7 @@ package rehearsal
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -128,6 +129,7 @@ type Told struct {
 	Visits           []Visit           // one for each buyer who had a queue entry and has gone
 	Unconfirmed      []holdfast.HoldID // holds that may have been paid without the buyer learning of it
 	HoldViolations   []string          // holds that ended before the time that the buyer was told
+	MoreViolations   int               // count of such holds that are not listed
 	QueueNumbers     int               // count of distinct queue numbers that buyers received
 	DuplicateNumbers int               // count of queue numbers that were issued twice
 	EntriesLost      int               // count of buyers who were told that their queue entry does not exist
@@ -155,7 +157,7 @@ const itemsPerPart = 1000
 
 // Parts splits t into at least one part, each small enough for a Delivery.
 func (t Told) Parts() []Told {
-	parts := []Told{{QueueNumbers: t.QueueNumbers, DuplicateNumbers: t.DuplicateNumbers, EntriesLost: t.EntriesLost}}
+	parts := []Told{t} // with the counts
 	for {
 		last := &parts[len(parts)-1]
 		last.Confirmed = cutPart(&t.Confirmed)
@@ -180,11 +182,48 @@ func (t *Told) longest() int {
 	return max(len(t.Confirmed), len(t.Visits), len(t.Unconfirmed), len(t.HoldViolations))
 }
 
+// The report quotes one violation, so a director keeps few, and counts the others.
+const (
+	violationsKept = 100
+	textBytesMax   = 200 // of a violation, and of CrowdResults.Strain
+)
+
+// shorten returns a copy of the start of a text, which does not keep the whole in memory.
+func shorten(text string) string { return strings.Clone(text[:min(len(text), textBytesMax)]) }
+
+// The memory for an element of each list of Told.
+const (
+	purchaseBytes = 80
+	seatBytes     = 4
+	visitBytes    = 24
+	holdIDBytes   = 16
+)
+
+// keptBytes returns the memory that add keeps of t, apart from the violations.
+func (t *Told) keptBytes() int64 {
+	bytes := len(t.Confirmed)*purchaseBytes + len(t.Visits)*visitBytes + len(t.Unconfirmed)*holdIDBytes
+	for _, p := range t.Confirmed {
+		bytes += cap(p.Seats) * seatBytes
+	}
+	return int64(bytes)
+}
+
+// keptBytesMax returns the limit of keptBytes for a whole sale. Each visitor has one visit and one unconfirmed hold at most.
+// There is room for seats that were sold twice, because the audit is meant to find those.
+func keptBytesMax(visitors, seats int) int64 {
+	const spareBytes = 1 << 20
+	return int64(visitors)*(visitBytes+holdIDBytes) + int64(seats)*(purchaseBytes+8*seatBytes) + spareBytes
+}
+
 func (t *Told) add(part Told) {
 	t.Confirmed = append(t.Confirmed, part.Confirmed...)
 	t.Visits = append(t.Visits, part.Visits...)
 	t.Unconfirmed = append(t.Unconfirmed, part.Unconfirmed...)
-	t.HoldViolations = append(t.HoldViolations, part.HoldViolations...)
+	kept := min(len(part.HoldViolations), violationsKept-len(t.HoldViolations))
+	for _, text := range part.HoldViolations[:kept] {
+		t.HoldViolations = append(t.HoldViolations, shorten(text))
+	}
+	t.MoreViolations += max(part.MoreViolations, 0) + len(part.HoldViolations) - kept
 	t.QueueNumbers += part.QueueNumbers
 	t.DuplicateNumbers += part.DuplicateNumbers
 	t.EntriesLost += part.EntriesLost

@@ -43,7 +43,7 @@ func (s *Server) createIntent(r *request) (any, *apiError) {
 	if refused := checkMetadata(metadata); refused != nil {
 		return nil, refused
 	}
-	if len(s.data.intentsByAge) >= paymentsMax {
+	if len(s.data.intentsByAge) >= s.cfg.PaymentsMax {
 		return nil, errUnavailable
 	}
 	in := &intent{

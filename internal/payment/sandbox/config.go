@@ -47,6 +47,9 @@ type Config struct {
 	//   - DisputeAfter: the time from the capture to the dispute of pm_card_createDispute (3 s)
 	//   - HangFor: the response time with the test payment method pm_sandbox_hang (90 s)
 	LateAfter, RefundAfter, DisputeAfter, HangFor time.Duration
+	// PaymentsMax limits the payments that the sandbox keeps, and with them the attempts to confirm one. Beyond either,
+	// it answers as an unavailable provider. Default 1,000,000.
+	PaymentsMax int
 	// Transport sends the webhooks. Default: a private http.Transport.
 	Transport http.RoundTripper
 }
@@ -88,14 +91,16 @@ type Webhooks struct {
 
 // Limits on how much data the sandbox stores.
 const (
-	paymentsMax            = 1_000_000
-	idempotencyKeysMax     = 2_000_000 // stored idempotency keys
-	deliveriesMax          = 100_000   // pending webhooks; more are dropped and counted as lost
-	endpointsMax           = 16
-	faultsMax              = 64
-	bodyBytesMax           = 64 << 10
-	sendersMax             = 8 // concurrent deliveries
-	idempotencyKeyLifetime = 24 * time.Hour
+	paymentsMaxDefault      = 1_000_000
+	confirmationsPerPayment = 3 // on average; each may add a charge and a webhook
+	urlBytesMax             = 2048
+	idempotencyKeysMax      = 2_000_000 // stored idempotency keys
+	deliveriesMax           = 100_000   // pending webhooks; more are dropped and counted as lost
+	endpointsMax            = 16
+	faultsMax               = 64
+	bodyBytesMax            = 64 << 10
+	sendersMax              = 8 // concurrent deliveries
+	idempotencyKeyLifetime  = 24 * time.Hour
 )
 
 const (
@@ -117,6 +122,7 @@ func (c *Config) setDefaults() error {
 	c.RefundAfter = cmp.Or(c.RefundAfter, 30*time.Second)
 	c.DisputeAfter = cmp.Or(c.DisputeAfter, 3*time.Second)
 	c.HangFor = cmp.Or(c.HangFor, 90*time.Second)
+	c.PaymentsMax = cmp.Or(c.PaymentsMax, paymentsMaxDefault)
 	c.Account = cmp.Or(c.Account, "acct_sandbox")
 	if c.Transport == nil {
 		own := http.DefaultTransport.(*http.Transport).Clone()

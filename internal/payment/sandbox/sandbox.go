@@ -23,6 +23,7 @@ type Server struct {
 	mu               sync.Mutex    // guards the fields below
 	clockOffset      time.Duration // how far Advance has moved the clock ahead of real time
 	data             *data
+	confirmations    int // since the start
 	idempotencyKeys  *keyStore
 	total            rateLimiter
 	byEndpoint       map[string]rateLimiter // by route pattern

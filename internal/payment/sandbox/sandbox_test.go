@@ -485,3 +485,27 @@ func TestAPaymentThatWaitsForAuthenticationCanBeConfirmedAgain(t *testing.T) {
 	b.must(b.Act(p.Ref, sandbox.ActConfirm, sandbox.ActArguments{Method: "pm_card_visa"}))
 	b.is(p, payment.StatusAuthorised)
 }
+
+// A browser needs no secret key to confirm a payment, and the sandbox keeps something of each confirmation.
+func TestWhatBrowsersMakeTheSandboxKeepIsBounded(t *testing.T) {
+	b := open(t, sandbox.Config{PaymentsMax: 1})
+	p := b.create(b.intent(100_00))
+	secret, _ := b.Keys()
+	confirm := func(returnURL string) int {
+		form := url.Values{"key": {secret.Reveal()}, "payment_method": {"pm_card_visa_chargeDeclined"}, "return_url": {returnURL}}
+		answer, _ := b.send("POST", actionURL(p, "confirm"), form, nil)
+		return answer.StatusCode
+	}
+	if got := confirm("https://shop.test/" + strings.Repeat("a", 3000)); got != http.StatusBadRequest {
+		t.Errorf("a long return_url: got %d, want 400", got)
+	}
+	for i, want := range []int{402, 402, 402, 503} {
+		if got := confirm("https://shop.test/"); got != want {
+			t.Errorf("confirmation %d: got %d, want %d", i+1, got, want)
+		}
+	}
+	if answer, _ := b.send("POST", "http://sandbox/v1/payment_intents",
+		url.Values{"key": {secret.Reveal()}, "amount": {"10000"}, "currency": {"eur"}}, nil); answer.StatusCode != 503 {
+		t.Errorf("a second payment: got %d, want 503", answer.StatusCode)
+	}
+}

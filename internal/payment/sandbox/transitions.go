@@ -22,6 +22,13 @@ func (s *Server) confirm(in *intent, m Method, returnURL, baseURL string) *apiEr
 		return invalid("payment_intent_incompatible_payment_method", "payment_method",
 			m.Type+" cannot be authorised without being captured")
 	}
+	if max(len(returnURL), len(baseURL)) > urlBytesMax {
+		return invalid("url_invalid", "return_url", "The URL is too long.")
+	}
+	if s.confirmations >= confirmationsPerPayment*s.cfg.PaymentsMax {
+		return errUnavailable
+	}
+	s.confirmations++
 	in.PaymentMethod = new(m.ID)
 	in.LastPaymentError = nil
 	in.NextAction = nil

@@ -37,14 +37,15 @@ type Kind int
 
 // The kinds of work.
 const (
-	Picture  Kind = iota // decoding a picture
-	File                 // parsing an event file, a seating plan or a spreadsheet, and applying it
-	PDF                  // making tickets, receipts or passes for a wallet
-	Hall                 // reading or drawing an unusually large hall
-	Upload               // receiving and holding a large request
-	Export               // making a report, and sending it
-	Search               // looking through orders, guests, scans or codes
-	LivePage             // sending changes to an open page of the dashboard
+	Picture   Kind = iota // decoding a picture
+	File                  // parsing an event file, a seating plan or a spreadsheet, and applying it
+	PDF                   // making tickets, receipts or passes for a wallet
+	Hall                  // reading or drawing an unusually large hall
+	Upload                // receiving and holding a large request
+	Export                // making a report, and sending it
+	Search                // looking through orders, guests, scans or codes
+	LivePage              // sending changes to an open page of the dashboard
+	Rehearsal             // receiving and keeping the results of a rehearsal
 	kindCount
 )
 
@@ -56,14 +57,15 @@ var kinds = [kindCount]struct {
 	atOnce    int     // for one party; 0 for computing work
 	baseBytes int64   // memory that it needs whatever its input
 }{
-	Picture:  {"picture", "pictures", true, 1, 0, 1 << 20},
-	File:     {"file", "files", true, 1, 0, 32 << 20},
-	PDF:      {"pdf", "PDFs", true, 1, 0, 16 << 20},
-	Hall:     {"hall", "large halls", true, 1, 0, 16 << 20},
-	Upload:   {"upload", "large requests", false, 0, 4, 0},
-	Export:   {"export", "reports", false, 0.1, 4, 12 << 20},
-	Search:   {"search", "searches", false, 0.25, 8, 2 << 20},
-	LivePage: {"live_page", "live pages", false, 0, 200, 64 << 10},
+	Picture:   {"picture", "pictures", true, 1, 0, 1 << 20},
+	File:      {"file", "files", true, 1, 0, 32 << 20},
+	PDF:       {"pdf", "PDFs", true, 1, 0, 16 << 20},
+	Hall:      {"hall", "large halls", true, 1, 0, 16 << 20},
+	Upload:    {"upload", "large requests", false, 0, 4, 0},
+	Export:    {"export", "reports", false, 0.1, 4, 12 << 20},
+	Search:    {"search", "searches", false, 0.25, 8, 2 << 20},
+	LivePage:  {"live_page", "live pages", false, 0, 200, 64 << 10},
+	Rehearsal: {"rehearsal", "rehearsals", false, 0, 1, 0},
 }
 
 // Kinds returns all kinds.

@@ -57,7 +57,7 @@ func (s *Server) handler() http.Handler {
 		} else if strings.HasPrefix(r.URL.Path, "/dashboard/events/") {
 			limit = eventFormBytesMax
 		} else if strings.HasPrefix(r.URL.Path, rehearsal.Path) {
-			limit = rehearsal.MessageBytesMax
+			limit = rehearsal.DeliveryBytesMax
 		}
 		r = officehttp.FromDashboardScript(r)
 		if !strings.HasPrefix(r.URL.Path, organizer.Path+"/") &&

@@ -52,11 +52,13 @@ func New(cfg Config) (*Server, error) {
 	s.accounts = checkout.NewAccounts(checkout.AccountsConfig{Client: cfg.Client, Site: cfg.Payments, Own: cfg.OwnAccounts,
 		CallsMax: cfg.Limits.callsMax(), Log: cfg.Logger})
 	s.external = s.accounts.Limiters()
+	s.budget = budget.New(budget.Config{MemoryBytes: int64(cfg.Limits.WorkMemoryMiB) << 20, Turns: cfg.Limits.WorkTurns})
 	s.rehearsals = rehearsalhttp.New(rehearsalhttp.Config{
 		Name:       cfg.Name,
 		Client:     cfg.Client,
 		Secret:     cfg.Secret,
 		Accounts:   s.accounts,
+		Budget:     s.budget,
 		Settlement: cfg.Settlement,
 		Address:    cfg.Listener.Addr(),
 		UsesTLS:    cfg.TLS != nil,
@@ -78,7 +80,6 @@ func (s *Server) buildShared() {
 	cfg := &s.cfg
 	limits := &cfg.Limits
 	s.gate.Capacity = int64(limits.InFlightMax)
-	s.budget = budget.New(budget.Config{MemoryBytes: int64(limits.WorkMemoryMiB) << 20, Turns: limits.WorkTurns})
 	failedPerHour := limits.AddressFailedPaymentsPerHour / float64(limits.Frontends)
 	s.holds = overload.NewHoldLimiter(failedPerHour/3600, max(int(failedPerHour), 1))
 	s.brands = brand.NewCache(cfg.Client, cfg.Theme)

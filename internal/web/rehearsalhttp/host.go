@@ -24,6 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
@@ -37,8 +38,10 @@ type host struct {
 	*running
 	stop context.CancelCauseFunc // ends the sale; the copy is then removed
 
-	stage atomic.Pointer[stage] // nil until the copy exists
+	stage atomic.Pointer[stage] // nil until the copy exists, and after the sale
 	ready atomic.Bool           // the other frontends have had time to learn of the copy
+
+	delivering sync.Mutex // held while a part of the results is read, so that only one is in memory
 
 	mu    sync.Mutex // held while the lease is renewed, so that renewals arrive in order
 	lease organization.RehearsalHost
@@ -150,11 +153,7 @@ func (h *host) sell(ctx context.Context) ([]byte, error) {
 		return nil, fmt.Errorf("the event cannot be copied: %w", err)
 	}
 
-	provider, err := h.newProvider(&plan)
-	if err != nil {
-		return nil, err
-	}
-	defer provider.Close()
+	var provider *sandbox.Server
 	director := rehearsal.NewDirector(rehearsal.Config{
 		Client:   c,
 		Dates:    copies,
@@ -164,7 +163,17 @@ func (h *host) sell(ctx context.Context) ([]byte, error) {
 			return h.reconcile(ctx, event, provider, plan.ProviderLimit)
 		},
 	})
+	free, err := h.cfg.Budget.Begin(ctx, budget.Party{Organization: h.Organization}, budget.Rehearsal, director.MemoryBytes())
+	if err != nil {
+		return nil, fmt.Errorf("there is no memory for its results: %w", err)
+	}
+	defer free()
+	if provider, err = h.newProvider(&plan, director.Seats()); err != nil {
+		return nil, err
+	}
+	defer provider.Close()
 	h.stage.Store(&stage{director: director, provider: provider})
+	defer h.stage.Store(nil) // the results must not outlast their place in the budget
 	if err := h.announce(ctx, copies, plan.ProviderLimit); err != nil {
 		return nil, err
 	}
@@ -184,10 +193,11 @@ func (h *host) limitOf(original *view.Event) uint32 {
 }
 
 // newProvider starts the test provider. Its webhooks go straight to this frontend's account.
-func (h *host) newProvider(plan *rehearsal.Plan) (*sandbox.Server, error) {
+func (h *host) newProvider(plan *rehearsal.Plan, seats int) (*sandbox.Server, error) {
 	keys := h.keysOf(h.running)
 	cfg := sandbox.BusyProvider(plan.Seed, plan.ProviderLimit)
 	cfg.Account = checkout.RehearsalAccount(h.ID)
+	cfg.PaymentsMax = 2*min(plan.Visitors, seats) + 1000 // some buyers abandon a payment
 	cfg.SecretKey = keys.secret
 	cfg.PublishableKey = keys.publishable
 	cfg.Endpoints = []sandbox.Endpoint{{URL: "http://127.0.0.1/", Secret: keys.webhook}}
@@ -254,17 +264,19 @@ func (h *host) end(ctx context.Context, report []byte, failure error) {
 
 // serve answers a request below rehearsal.Path.
 func (h *host) serve(request *server.Request) error {
-	if !h.ready.Load() {
+	stage := h.stage.Load()
+	if stage == nil || !h.ready.Load() {
 		return errNotReady
 	}
-	stage := h.stage.Load()
 	switch rest := "/" + request.PathValue("rest"); {
 	case rest == "/join":
-		return answer(request, stage.director.Join)
+		return answer(request, rehearsal.MessageBytesMax, rehearsal.MessageValuesMax, stage.director.Join)
 	case rest == "/progress":
-		return answer(request, stage.director.Progress)
+		return answer(request, rehearsal.MessageBytesMax, rehearsal.MessageValuesMax, stage.director.Progress)
 	case rest == "/results":
-		return answer(request, stage.director.Deliver)
+		h.delivering.Lock()
+		defer h.delivering.Unlock()
+		return answer(request, rehearsal.DeliveryBytesMax, rehearsal.DeliveryValuesMax, stage.director.Deliver)
 	case strings.HasPrefix(rest, rehearsal.ProviderPath+"/"):
 		prefix := rehearsal.Path + h.key + rehearsal.ProviderPath
 		http.StripPrefix(prefix, stage.provider.Handler()).ServeHTTP(request.Writer, request.Request)
@@ -273,9 +285,15 @@ func (h *host) serve(request *server.Request) error {
 	return apierror.NotFound("page")
 }
 
-func answer[In, Out any](request *server.Request, call func(context.Context, In) (Out, error)) error {
+func answer[In, Out any](request *server.Request, bytesMax int64, valuesMax int,
+	call func(context.Context, In) (Out, error)) error {
+	request.Body = http.MaxBytesReader(request.Writer, request.Body, bytesMax)
+	text, err := request.ReadJSONText(valuesMax)
+	if err != nil {
+		return err
+	}
 	var in In
-	if json.NewDecoder(request.Body).Decode(&in) != nil {
+	if json.Unmarshal(text, &in) != nil {
 		return apierror.Invalid("body", "it cannot be read: use the same version of holdfast as the site")
 	}
 	out, err := call(request.Context(), in)

@@ -93,8 +93,10 @@ func (p *testPayments) start(ctx context.Context, s *Service, r *running) error 
 	}
 
 	var to http.RoundTripper = toProvider{toHost{s, r}}
-	if h := s.hosted.Load(); h != nil && h.stage.Load() != nil {
-		to = h.stage.Load().provider.Transport()
+	if h := s.hosted.Load(); h != nil {
+		if stage := h.stage.Load(); stage != nil {
+			to = stage.provider.Transport()
+		}
 	}
 	worker, provider, err := s.newWorker(ctx, r, r.Host.ProviderLimit, to)
 	if err != nil {

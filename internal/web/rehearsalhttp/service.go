@@ -33,6 +33,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/server"
@@ -44,6 +45,7 @@ type Config struct {
 	Client   *client.Client
 	Secret   *clustersecret.Secrets
 	Accounts *checkout.Accounts
+	Budget   *budget.Budget
 	// Settlement is set on an edge frontend, which never hosts.
 	Settlement *checkout.ForwardedPayments
 	// Address is where this frontend listens, and UsesTLS whether it needs TLS there, with the certificate of PublicURL.

@@ -15,12 +15,19 @@ import (
 	"unicode"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/input/jsonsize"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
-// ReadJSON decodes the request's body. It refuses unknown fields, since a misspelt one would be ignored silently. An
-// empty body is an empty object.
-func (r *Request) ReadJSON(v any) error {
+// shortBodyValuesMax limits the values in the JSON of a visitor. The longest honest body names the seats of one hold.
+const shortBodyValuesMax = 1024
+
+// ReadJSON is ReadLargeJSON for a body with few values, such as any of a visitor.
+func (r *Request) ReadJSON(v any) error { return r.ReadLargeJSON(v, shortBodyValuesMax) }
+
+// ReadLargeJSON decodes the request's body, unless it has more than valuesMax values. It refuses unknown fields, since a
+// misspelt one would be ignored silently. An empty body is an empty object.
+func (r *Request) ReadLargeJSON(v any, valuesMax int) error {
 	if kind := r.Header.Get("Content-Type"); kind != "" {
 		if media, _, err := mime.ParseMediaType(kind); err != nil || media != "application/json" {
 			return &apierror.Error{
@@ -32,30 +39,18 @@ func (r *Request) ReadJSON(v any) error {
 			}
 		}
 	}
-	var read *bytes.Buffer // only for organizers, whose bodies have fields with decoders of their own
-	body := io.Reader(r.Body)
-	if strings.HasPrefix(r.URL.Path, organizer.Path) {
-		read = &bytes.Buffer{}
-		body = io.TeeReader(body, read)
+	text, err := r.ReadJSONText(valuesMax)
+	if err != nil {
+		return err
 	}
-	d := json.NewDecoder(body)
+	d := json.NewDecoder(bytes.NewReader(text))
 	d.DisallowUnknownFields()
-	err := d.Decode(v)
-	switch {
+	switch err := d.Decode(v); {
 	case errors.Is(err, io.EOF):
 		return nil
 	case err != nil:
-		if large, ok := errors.AsType[*http.MaxBytesError](err); ok {
-			return &apierror.Error{
-				Status:  http.StatusRequestEntityTooLarge,
-				Code:    "invalid",
-				Message: fmt.Sprintf("the body is longer than %d bytes", large.Limit),
-				Field:   "body",
-			}
-		}
-		var text []byte
-		if read != nil {
-			text = read.Bytes()
+		if !strings.HasPrefix(r.URL.Path, organizer.Path) {
+			text = nil // only organizers' bodies have fields with decoders of their own
 		}
 		if wrong := unreadableField(err, text, v); wrong != nil {
 			return wrong
@@ -66,6 +61,25 @@ func (r *Request) ReadJSON(v any) error {
 		return apierror.Invalid("body", "there is text after the JSON document")
 	}
 	return nil
+}
+
+// ReadJSONText returns the request's body. It answers 413 if that is over its limit of bytes, or has more than valuesMax
+// values as package jsonsize counts them. So the caller knows how much memory decoding can take.
+func (r *Request) ReadJSONText(valuesMax int) ([]byte, error) {
+	tooLarge := func(message string) error {
+		return &apierror.Error{Status: http.StatusRequestEntityTooLarge, Code: "invalid", Field: "body", Message: message}
+	}
+	text, err := io.ReadAll(r.Body)
+	if large, ok := errors.AsType[*http.MaxBytesError](err); ok {
+		return nil, tooLarge(fmt.Sprintf("the body is longer than %d bytes", large.Limit))
+	}
+	if err != nil {
+		return nil, apierror.Invalid("body", "the body cannot be read: %v", err)
+	}
+	if jsonsize.Values(text) > valuesMax {
+		return nil, tooLarge(fmt.Sprintf("the body has more than %d values", valuesMax))
+	}
+	return text, nil
 }
 
 // unreadableField returns the error for the field of a JSON body that has caused err, or nil if no single field has.
