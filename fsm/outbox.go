@@ -3,6 +3,7 @@ package fsm
 import (
 	"encoding/binary"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/state/container"
 	"github.com/holdfast-db/holdfast/internal/state/invariant"
@@ -61,7 +62,7 @@ func (m *Machine) setCaptureDeadline(payment uint32, captureBeforeMs int64) {
 // rehearsal, and then returns 0.
 func (m *Machine) addEffect(effect effectRecord) uint32 {
 	isMessage := effect.Kind == holdfast.EffectReceipt || effect.Kind == holdfast.EffectNotify
-	if isMessage && m.state.events[effect.Event].spec.IsRehearsal() {
+	if isMessage && !eventspec.ReachesOutside(m.state.events[effect.Event].spec.Organization) {
 		return 0
 	}
 	m.state.lastEffectID++

@@ -82,6 +82,10 @@ const NoReturns = "none"
 // books, lists or webhooks have these orders.
 const RehearsalOrganization = "holdfast-rehearsals"
 
-// IsRehearsal reports whether the event is such a copy. Its orders cause no mails or webhooks, and it can be deleted with
-// all of them.
+// IsRehearsal reports whether the event is such a copy. It can be deleted with all of its orders.
 func (s *Spec) IsRehearsal() bool { return s.Organization == RehearsalOrganization }
+
+// ReachesOutside reports whether the events of an organization may cause anything outside the site: an email, a webhook,
+// a call to a wallet or a pass signed for one. The copies of rehearsals may not, because their visitors escape the limits
+// of an address. Each way out asks here: the shard's outbox, the frontend's mailer, and the keys of the wallets.
+func ReachesOutside(organization string) bool { return organization != RehearsalOrganization }

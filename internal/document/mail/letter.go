@@ -22,6 +22,8 @@ type Letter struct {
 	Brand  *brand.Brand
 	Locale *locale.Locale // nil means English
 	Site   string         // the address of this site, for the logo
+	// Organization owns the event that the letter is about. It is empty if there is no such event.
+	Organization string
 
 	Subject    string
 	Heading    string // default: Subject

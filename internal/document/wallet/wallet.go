@@ -92,7 +92,7 @@ func Read(settings []Settings) (*Keys, error) {
 
 // of returns the keys that may sign for an organization at the given time.
 func (k *Keys) of(organization string, now time.Time) issuers {
-	if k == nil {
+	if k == nil || !eventspec.ReachesOutside(organization) {
 		return issuers{}
 	}
 	keys, ok := k.byOrganization[organization]

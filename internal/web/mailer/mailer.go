@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
@@ -87,7 +88,11 @@ func (m *Mailer) CanSend() bool { return m.cfg.Sender != nil }
 
 // Letter returns an empty mail to the sender of a request.
 func (m *Mailer) Letter(r *server.Request) mail.Letter {
-	return m.LetterOf(r.LookUpBrand(), r.Language())
+	letter := m.LetterOf(r.LookUpBrand(), r.Language())
+	if r.Event != nil {
+		letter.Organization = r.Event.Spec().Organization
+	}
+	return letter
 }
 
 // LetterOf returns an empty mail with a brand and a language. It is for a link or a code, so replies do not go to the
@@ -97,7 +102,11 @@ func (m *Mailer) LetterOf(b *brand.Brand, l *locale.Locale) mail.Letter {
 }
 
 // Deliver hands a letter to the mail server. It is for background work; a handler calls Send or SendNow.
+// It drops a letter about the copy of a rehearsal, and reports success.
 func (m *Mailer) Deliver(ctx context.Context, address string, letter mail.Letter) error {
+	if !eventspec.ReachesOutside(letter.Organization) {
+		return nil
+	}
 	to, err := person.Clean(person.Person{Mail: address})
 	if err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
@@ -80,6 +81,9 @@ func (s *Service) mailOrderLinks(ctx context.Context, search orderSearch) error 
 	for _, e := range events { // the newest first, in case there are too many
 		if len(links) == foundLinksMax {
 			break
+		}
+		if !eventspec.ReachesOutside(e.Organization) { // the letter is about several events, so the mailer cannot tell
+			continue
 		}
 		paths, err := s.pathsToOrders(ctx, e.Ref(), s.cfg.Persons.MailHash(e.Organization, search.address))
 		if err != nil {
