@@ -32,6 +32,7 @@ var usesQuota = func() (kinds [256]bool) {
 	kinds[command.KindFor[command.PutCodes]()] = true
 	kinds[command.KindFor[command.PutUser]()] = true
 	kinds[command.KindFor[command.PutInvitation]()] = true
+	kinds[command.KindFor[command.StartRehearsal]()] = true
 	return kinds
 }()
 
@@ -105,7 +106,7 @@ func (s *Server) changesByOrganization(ctx context.Context, batch []byte) (_ map
 		decoded, err := command.Decode(cmd)
 		var name string
 		switch c := decoded.(type) {
-		case *command.AssignEvent, *command.PutUser, *command.PutInvitation:
+		case *command.AssignEvent, *command.PutUser, *command.PutInvitation, *command.StartRehearsal:
 			name = command.OrganizationOf(c)
 		case *command.PutEvent, *command.PutCodes:
 			_, err = s.node.ReadDirectory(ctx, true, func(m *directory.Machine) {
@@ -189,11 +190,12 @@ func specOf(c command.Command) *eventspec.Spec {
 // holdings is what an organization has in memory, according to this node's replicas.
 type holdings struct {
 	holdfast.Organization
-	usableAccounts []string // the payment accounts that its events may name
-	catalog        *catalog.Catalog
-	events         []*heldEvent
-	deleted        int             // number of deleted drafts that are not offloaded yet
-	users          map[string]bool // by mail address; invited people included
+	usableAccounts    []string // the payment accounts that its events may name
+	catalog           *catalog.Catalog
+	events            []*heldEvent
+	deleted           int             // number of deleted drafts that are not offloaded yet
+	users             map[string]bool // by mail address; invited people included
+	rehearsalVisitors int64           // of the largest rehearsal in the batch that is being checked
 }
 
 type heldEvent struct {
@@ -297,6 +299,8 @@ func (s *Server) propose(ctx context.Context, h *holdings, c command.Command) (e
 		if c.User.Role != holdfast.NoRole {
 			h.users[c.User.Mail] = true
 		}
+	case *command.StartRehearsal:
+		h.rehearsalVisitors = max(h.rehearsalVisitors, int64(c.Plan.Visitors))
 	case *command.AssignEvent:
 		if deleted := c.Spec.Status == eventspec.StatusDeleted; deleted && e != nil {
 			e.proposed = append(e.proposed, &c.Spec)
@@ -337,7 +341,7 @@ func allEvents(*heldEvent) bool          { return true }
 
 // used returns how much of each quota the users, and the events that count, need.
 func (h *holdings) used(counts func(*heldEvent) bool) holdfast.Quotas {
-	used := holdfast.Quotas{Users: int64(len(h.users))}
+	used := holdfast.Quotas{Users: int64(len(h.users)), RehearsalVisitors: h.rehearsalVisitors}
 	if counts(&heldEvent{finished: true}) {
 		used.Events = int64(h.deleted)
 	}

@@ -1,6 +1,7 @@
 package rpc_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -19,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/directory"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
 
 func fieldOf(organization, name string, places uint32) eventspec.Spec {
@@ -66,6 +68,8 @@ func TestEveryQuota(t *testing.T) {
 						err = conn.Of(c).SubmitToDirectory(ctx, &command.PutInvitation{User: user, ExpiresMs: expires.UnixMilli()})
 					case "commands-per-minute":
 						err = conn.Of(c).Send(ctx, first.EventRef, &command.SetSale{State: holdfast.SaleOpen})
+					case "rehearsal-visitors":
+						err = rehearse(ctx, c, organization, uint32(10*n))
 					default:
 						t.Fatalf("this test cannot use up the quota %s", quota.Name)
 					}
@@ -78,6 +82,7 @@ func TestEveryQuota(t *testing.T) {
 			usage, err := admin.Of(g.operator).Organizations(ctx, "acme")
 			must(t, err)
 			o := usage[0].Organization
+			usage[0].Used.RehearsalVisitors = 10 // it is not reported
 			*quota.Of(&o.Quotas) = max(*quota.Of(&usage[0].Used), 1)
 			must(t, admin.Of(g.operator).PutOrganization(ctx, o))
 			time.Sleep(4 * time.Minute) // the commands so far drain at the new rate
@@ -93,6 +98,40 @@ func TestEveryQuota(t *testing.T) {
 			must(t, acme(2))
 		})
 	}
+}
+
+// rehearse starts a rehearsal, and stops it.
+func rehearse(ctx context.Context, c *client.Client, name string, visitors uint32) error {
+	id := fmt.Sprint("rh_", visitors)
+	plan := organization.RehearsalPlan{Visitors: visitors, Machines: 1, ArrivalSeconds: 1, SaleSeconds: 1}
+	start := &command.StartRehearsal{Organization: name, Rehearsal: id, Original: name, Plan: plan,
+		Key: make([]byte, organization.RehearsalKeyBytes)}
+	if err := conn.Of(c).SubmitToDirectory(ctx, start); err != nil {
+		return err
+	}
+	return conn.Of(c).SubmitToDirectory(ctx, &command.StopRehearsal{Organization: name, Rehearsal: id})
+}
+
+func TestAnOperatorCanForbidRehearsals(t *testing.T) {
+	inCluster(t, 1, 2, func(t *testing.T, s *served) {
+		g := guard(t, s)
+		ctx := t.Context()
+		c := g.staff(holdfast.User{Organization: "acme", Mail: owner.Mail, Role: holdfast.RoleOwner})
+		must(t, rehearse(ctx, c, "acme", organization.RehearsalVisitorsMax))
+		acme := holdfast.Organization{Name: "acme", Quotas: holdfast.Quotas{RehearsalVisitors: holdfast.QuotaZero}}
+		must(t, admin.Of(g.operator).PutOrganization(ctx, acme))
+		const want = `the quota "rehearsal-visitors" of acme is 0, and this change needs 10; nothing was changed: an operator can`
+		if err := rehearse(ctx, c, "acme", 10); !errors.Is(err, holdfast.Denied) || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+		_, err := eventplan.Put(ctx, c, fieldOf("acme", "gala", 1))
+		must(t, err)
+
+		acme.Quotas.CommandsRate = holdfast.QuotaZero
+		if err := admin.Of(g.operator).PutOrganization(ctx, acme); !errors.Is(err, holdfast.Invalid) {
+			t.Errorf("a rate of 0: got %v, want that it is invalid", err)
+		}
+	})
 }
 
 func TestFinishedEventsCountAgainstNoQuota(t *testing.T) {

@@ -23,6 +23,6 @@ type Organization struct {
 // Quota is one limit of an organization.
 type Quota struct {
 	Name  string `json:"name"`
-	Used  *int64 `json:"used,omitempty"` // absent for a rate
+	Used  *int64 `json:"used,omitempty"` // absent for a rate or a limit of one rehearsal
 	Limit int64  `json:"limit"`
 }

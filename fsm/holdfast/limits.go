@@ -100,4 +100,4 @@ type Usage struct {
 
 // IsNotable reports whether half of the limit is used. Limits that each organization, show or event has are reported only
 // then, so that the number of metrics does not grow with the site.
-func (u Usage) IsNotable() bool { return 2*u.Used >= u.Max }
+func (u Usage) IsNotable() bool { return u.Used > 0 && 2*u.Used >= u.Max }

@@ -34,11 +34,17 @@ type Quotas struct {
 	// HallParts counts the sections, rows and runs of seats of the largest hall. A change of an event stops its shard for
 	// a time that grows with them.
 	HallParts int64 `cbor:"8,keyasint,omitzero"`
+	// RehearsalVisitors limits the visitors of one rehearsal. QuotaZero forbids rehearsals.
+	RehearsalVisitors int64 `cbor:"9,keyasint,omitzero"`
 }
+
+// QuotaZero is how a record stores the quota 0, because 0 stands for the default there. See Quota.Min.
+const QuotaZero = -1
 
 // Quota is one field of Quotas.
 type Quota struct {
 	Name    string // in errors, and as a flag of "holdfast organization set"
+	Min     int64  // the lowest limit that an operator can set: 0 or 1
 	Default int64
 	Of      func(*Quotas) *int64
 }
@@ -46,21 +52,22 @@ type Quota struct {
 // AllQuotas lists the fields of Quotas.
 func AllQuotas() []Quota {
 	return []Quota{
-		{"events", 1000, func(q *Quotas) *int64 { return &q.Events }},
-		{"seats", 1_000_000, func(q *Quotas) *int64 { return &q.Seats }},
-		{"hall-parts", 10_000, func(q *Quotas) *int64 { return &q.HallParts }},
-		{"event-bytes", 32 << 20, func(q *Quotas) *int64 { return &q.EventBytes }},
-		{"pictures", 32, func(q *Quotas) *int64 { return &q.Pictures }},
-		{"access-codes", 250_000, func(q *Quotas) *int64 { return &q.AccessCodes }},
-		{"users", 500, func(q *Quotas) *int64 { return &q.Users }},
-		{"commands-per-minute", 6000, func(q *Quotas) *int64 { return &q.CommandsRate }},
+		{"events", 1, 1000, func(q *Quotas) *int64 { return &q.Events }},
+		{"seats", 1, 1_000_000, func(q *Quotas) *int64 { return &q.Seats }},
+		{"hall-parts", 1, 10_000, func(q *Quotas) *int64 { return &q.HallParts }},
+		{"event-bytes", 1, 32 << 20, func(q *Quotas) *int64 { return &q.EventBytes }},
+		{"pictures", 1, 32, func(q *Quotas) *int64 { return &q.Pictures }},
+		{"access-codes", 1, 250_000, func(q *Quotas) *int64 { return &q.AccessCodes }},
+		{"users", 1, 500, func(q *Quotas) *int64 { return &q.Users }},
+		{"commands-per-minute", 1, 6000, func(q *Quotas) *int64 { return &q.CommandsRate }},
+		{"rehearsal-visitors", 0, 1_000_000, func(q *Quotas) *int64 { return &q.RehearsalVisitors }},
 	}
 }
 
-// WithDefaults returns the quotas with defaults filled in.
+// WithDefaults returns the limits that a record stands for: with defaults filled in, and with 0 for QuotaZero.
 func (q Quotas) WithDefaults() Quotas {
 	for _, quota := range AllQuotas() {
-		*quota.Of(&q) = cmp.Or(*quota.Of(&q), quota.Default)
+		*quota.Of(&q) = max(cmp.Or(*quota.Of(&q), quota.Default), 0)
 	}
 	return q
 }
@@ -80,7 +87,8 @@ func (o *Organization) CheckGrowth(before, after Quotas) error {
 	return nil
 }
 
-// OrganizationUsage is an organization's record, and how much of each quota it uses. Used.CommandsRate is always 0.
+// OrganizationUsage is an organization's record, and how much of each quota it uses. Used.CommandsRate and
+// Used.RehearsalVisitors are always 0.
 type OrganizationUsage struct {
 	Organization Organization
 	Used         Quotas

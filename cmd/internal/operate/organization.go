@@ -1,6 +1,7 @@
 package operate
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -19,7 +20,8 @@ func (a *app) organizationSet() *cobra.Command {
 		Use:   "set ORGANIZATION",
 		Short: "Change quotas, or the payment accounts that the organization's users may name",
 		Long: `Change quotas, or the payment accounts that the organization's users may name in an event. What no flag names stays as
-it is. A quota below what is used takes nothing away: it only refuses more. See docs/operating/security.md.`,
+it is. A quota below what is used takes nothing away: it only refuses more. --rehearsal-visitors 0 forbids
+rehearsals. See docs/operating/security.md.`,
 		Example: "  holdfast organization set acme --payment-accounts acct_1Abc --seats 5000000",
 		Args:    cobra.ExactArgs(1),
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
@@ -39,10 +41,11 @@ it is. A quota below what is used takes nothing away: it only refuses more. See 
 			}
 			for _, q := range holdfast.AllQuotas() {
 				if cmd.Flags().Changed(q.Name) {
-					*q.Of(&o.Quotas) = *q.Of(&given.Quotas)
-					if *q.Of(&o.Quotas) < 1 {
-						return console.Usage(cmd, "--%s must be at least 1", q.Name)
+					limit := *q.Of(&given.Quotas)
+					if limit < q.Min {
+						return console.Usage(cmd, "--%s must be at least %d", q.Name, q.Min)
 					}
+					*q.Of(&o.Quotas) = cmp.Or(limit, holdfast.QuotaZero)
 				}
 			}
 			if err := admin.Of(c).PutOrganization(cmd.Context(), o); err != nil {

@@ -22,7 +22,7 @@ func listQuotas(c *Call, in *organizer.ListRequest) (organizer.OrganizationList,
 		limits := usage.Organization.Quotas.WithDefaults()
 		for _, quota := range holdfast.AllQuotas() {
 			used := quota.Of(&usage.Used)
-			if used == &usage.Used.CommandsRate {
+			if used == &usage.Used.CommandsRate || used == &usage.Used.RehearsalVisitors {
 				used = nil
 			}
 			out.Quotas = append(out.Quotas, organizer.Quota{Name: quota.Name, Used: used, Limit: *quota.Of(&limits)})

@@ -129,7 +129,9 @@ func (c *PutOrganization) Validate() error {
 		err = cmp.Or(err, validText("payment-accounts", account, 1, holdfast.NameBytesMax))
 	}
 	for _, q := range holdfast.AllQuotas() {
-		err = cmp.Or(err, inRange(q.Name, *q.Of(&o.Quotas), 0, 1<<40))
+		if limit := *q.Of(&o.Quotas); limit != holdfast.QuotaZero || q.Min > 0 {
+			err = cmp.Or(err, inRange(q.Name, limit, 0, 1<<40))
+		}
 	}
 	return err
 }

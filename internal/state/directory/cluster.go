@@ -44,5 +44,8 @@ func (m *Machine) checkCluster(broken func(rule, format string, args ...any)) {
 		if i >= organization.AllRehearsalsKept || i > 0 && r.EndedMs == 0 || len(r.Report) > organization.RehearsalReportBytesMax {
 			broken(ruleCluster, "the rehearsal %s exceeds a limit, or has not ended before the next", r.ID)
 		}
+		if !r.Stopped && !m.isOwnerOrProgram(r.Maker) {
+			broken(ruleCluster, "the rehearsal %s has outlived its maker %s", r.ID, r.Maker)
+		}
 	}
 }

@@ -200,7 +200,7 @@ func (m *Machine) execute(cmd []byte, author string) command.Result {
 	case *command.PutRemoval:
 		return command.Result{Outcome: m.putRemoval(c)}
 	case *command.StartRehearsal:
-		return m.startRehearsal(c)
+		return m.startRehearsal(c, author)
 	case *command.StopRehearsal:
 		return command.Result{Outcome: m.stopRehearsal(c)}
 	case *command.HostRehearsal:

@@ -2,6 +2,7 @@ package directory
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -28,7 +29,7 @@ func (m *Machine) replaceRunningRehearsal(r organization.Rehearsal) {
 	m.cluster.Rehearsals[0] = r
 }
 
-func (m *Machine) startRehearsal(c *command.StartRehearsal) command.Result {
+func (m *Machine) startRehearsal(c *command.StartRehearsal, author string) command.Result {
 	refusal := func(reason string) command.Result {
 		return command.Result{Outcome: holdfast.EventConflict, Field: "rehearsal", Reason: reason}
 	}
@@ -56,22 +57,37 @@ func (m *Machine) startRehearsal(c *command.StartRehearsal) command.Result {
 	}
 
 	all = slices.Insert(all, 0, organization.Rehearsal{ID: c.Rehearsal, Organization: c.Organization, Event: c.Original,
-		Plan: c.Plan, Key: bytes.Clone(c.Key), StartedMs: m.wallMs})
+		Plan: c.Plan, Key: bytes.Clone(c.Key), StartedMs: m.wallMs, Maker: validAuthor(author)})
 	m.cluster.Rehearsals = all[:min(len(all), organization.AllRehearsalsKept)]
 	return command.Result{Outcome: holdfast.OK}
 }
 
 func (m *Machine) stopRehearsal(c *command.StopRehearsal) holdfast.Outcome {
 	r, running := m.runningRehearsal()
-	if !running || r.ID != c.Rehearsal || r.Organization != c.Organization {
-		return holdfast.OK
+	if running && r.ID == c.Rehearsal && r.Organization == c.Organization {
+		m.stop(r)
 	}
+	return holdfast.OK
+}
+
+// stop stops the running rehearsal. Its host then removes the copy, and ends it.
+func (m *Machine) stop(r organization.Rehearsal) {
 	r.Stopped = true
 	if r.Host.Process == "" { // so there is no copy to remove
-		m.end(&r, nil, "it was stopped before a frontend took it up")
+		m.end(&r, nil, cmp.Or(r.Failure, "it was stopped before a frontend took it up"))
 	}
 	m.replaceRunningRehearsal(r)
-	return holdfast.OK
+}
+
+// stopOrphanedRehearsal stops the running rehearsal if its maker is no longer an owner. See endOrphans.
+func (m *Machine) stopOrphanedRehearsal(author string) {
+	r, running := m.runningRehearsal()
+	if !running || r.Stopped || m.isOwnerOrProgram(r.Maker) {
+		return
+	}
+	m.auditConsequence(author, &command.StopRehearsal{Organization: r.Organization, Rehearsal: r.ID})
+	r.Failure = "the person or API key that started it is no longer an owner"
+	m.stop(r)
 }
 
 func (m *Machine) hostRehearsal(c *command.HostRehearsal) holdfast.Outcome {
@@ -102,11 +118,12 @@ func (m *Machine) end(r *organization.Rehearsal, report []byte, failure string) 
 	r.Report = report
 	r.Failure = failure
 	r.Key = nil
+	r.Maker = ""
 	r.Host = organization.RehearsalHost{}
 	r.LeaseUntilMs = 0
 }
 
-// rehearsals answers query.Rehearsals. Users do not learn the host, and only owners get the key.
+// rehearsals answers query.Rehearsals. Users do not learn the host or the maker, and only owners get the key.
 func (m *Machine) rehearsals(c *query.Call, q query.RehearsalsRequest) (found []organization.Rehearsal) {
 	for _, r := range m.cluster.Rehearsals {
 		if q.Running && r.EndedMs != 0 {
@@ -117,6 +134,7 @@ func (m *Machine) rehearsals(c *query.Call, q query.RehearsalsRequest) (found []
 		}
 		if c.User.Role != holdfast.NoRole {
 			r.Host = organization.RehearsalHost{}
+			r.Maker = ""
 			if c.User.Role != holdfast.RoleOwner {
 				r.Key = nil
 			}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
@@ -75,5 +76,44 @@ func TestRehearsalsAreLimited(t *testing.T) {
 	}
 	if kept := len(d.m.cluster.Rehearsals); kept != organization.AllRehearsalsKept {
 		t.Errorf("the site keeps %d", kept)
+	}
+}
+
+func TestARehearsalEndsWithTheRoleOfItsMaker(t *testing.T) {
+	_, key, _ := apikey.Parse(apikey.New("acme", "first"))
+	_, nextKey, _ := apikey.Parse(apikey.New("acme", "next"))
+	put := func(address string, role holdfast.UserRole) *command.PutUser {
+		return &command.PutUser{User: holdfast.User{Organization: "acme", Mail: address, Role: role}}
+	}
+	for name, c := range map[string]struct {
+		maker, author string
+		change        *command.PutUser
+		stopped       bool
+	}{
+		"removed":              {anna, operator, put("anna@example.org", holdfast.NoRole), true},
+		"demoted":              {anna, operator, put("anna@example.org", holdfast.RoleBoxOffice), true},
+		"revoked key":          {"acme/" + key, anna, put(key, holdfast.NoRole), true},
+		"key's maker removed":  {"acme/" + key, operator, put("anna@example.org", holdfast.NoRole), true},
+		"key replaces itself":  {"acme/" + key, "acme/" + nextKey, put(key, holdfast.NoRole), false},
+		"another user removed": {anna, anna, put(key, holdfast.NoRole), false},
+		"an operator's":        {operator, operator, put("anna@example.org", holdfast.NoRole), false},
+	} {
+		for _, hasHost := range []bool{false, true} {
+			d := driver{t: t, m: New(Config{Shards: 1})}
+			d.expect(holdfast.OK, operator, put("anna@example.org", holdfast.RoleOwner))
+			d.expect(holdfast.OK, anna, put(key, holdfast.RoleOwner))
+			d.expect(holdfast.OK, "acme/"+key, put(nextKey, holdfast.RoleOwner))
+			d.expect(holdfast.OK, c.maker, startOf("acme", "a"))
+			if hasHost {
+				d.expect(holdfast.OK, operator, hostOf("a", "f1"))
+			}
+			d.m = d.restored()
+			d.expect(holdfast.OK, c.author, c.change)
+			r := d.m.cluster.Rehearsals[0]
+			wantEnded := c.stopped && !hasHost // a host must remove the copy first
+			if r.Stopped != c.stopped || (r.EndedMs != 0) != wantEnded {
+				t.Errorf("%s, host %v: got %+v, want stopped %v and ended %v", name, hasHost, r, c.stopped, wantEnded)
+			}
+		}
 	}
 }

@@ -60,7 +60,7 @@ func (m *Machine) putUser(u holdfast.User, author string) command.Result {
 func validAuthor(author string) string { return strings.Clone(strings.ToValidUTF8(author, "")) }
 
 // handOver lets a program replace its own key. If a key is revoked by one that it has made, that successor gets the
-// old key's maker, and becomes the maker of its other keys, links and webhooks. users is a copy of m.users.
+// old key's maker, and becomes the maker of its other keys, links, webhooks and rehearsal. users is a copy of m.users.
 func (m *Machine) handOver(users []organization.Member, old organization.Member, author string) {
 	oldAuthor := old.Organization + "/" + old.Mail
 	successor := slices.IndexFunc(users, func(u organization.Member) bool {
@@ -75,6 +75,10 @@ func (m *Machine) handOver(users []organization.Member, old organization.Member,
 		}
 	}
 	users[successor].Maker = old.Maker
+	if r, running := m.runningRehearsal(); running && r.Maker == oldAuthor {
+		r.Maker = validAuthor(author)
+		m.replaceRunningRehearsal(r)
+	}
 	if r := m.recordsOf(old.Organization); len(r.Endpoints) > 0 {
 		r.Endpoints = slices.Clone(r.Endpoints)
 		for i := range r.Endpoints {
@@ -86,9 +90,9 @@ func (m *Machine) handOver(users []organization.Member, old organization.Member,
 	}
 }
 
-// endOrphans removes an organization's API keys, read-only links and webhooks whose maker is no longer an owner.
-// Otherwise a removed owner could come back with a key, or go on getting orders. The audit log has each removal under
-// the name of author. The caller has copied m.users.
+// endOrphans removes an organization's API keys, read-only links and webhooks whose maker is no longer an owner, and
+// stops such a rehearsal. Otherwise a removed owner could come back with a key, go on getting orders, or load the site.
+// The audit log has each removal under the name of author. The caller has copied m.users.
 func (m *Machine) endOrphans(name, author string) {
 	isOrphan := func(u organization.Member) bool { return u.Organization == name && !m.isOwnerOrProgram(u.Maker) }
 	for { // a removed key may have made others
@@ -106,6 +110,7 @@ func (m *Machine) endOrphans(name, author string) {
 			m.putWebhook(removal, author) // it cannot fail, because the records do not grow
 		}
 	}
+	m.stopOrphanedRehearsal(author)
 }
 
 // auditConsequence adds a change that another one brings about to the audit log. Call it before the change is made.

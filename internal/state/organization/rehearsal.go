@@ -19,7 +19,10 @@ type Rehearsal struct {
 
 	EndedMs int64  `cbor:"10,keyasint,omitzero"`
 	Report  []byte `cbor:"11,keyasint,omitempty"` // an organizer.RehearsalReport in JSON
-	Failure string `cbor:"12,keyasint,omitzero"`  // why it has ended without a report
+	Failure string `cbor:"12,keyasint,omitzero"`  // why it has ended without a report, or is about to
+
+	// Maker is the author of the command that started it, as in Member. It is stopped when that user is no longer an owner.
+	Maker string `cbor:"13,keyasint,omitzero"`
 }
 
 // RehearsalPlan is what was agreed to: organizer.RehearsalPlan describes the fields.

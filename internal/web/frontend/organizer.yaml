@@ -3020,7 +3020,7 @@ components:
     Quota:
       properties:
         name: {type: string}
-        used: {type: integer, description: absent for a rate}
+        used: {type: integer, description: absent for a rate or a limit of one rehearsal}
         limit: {type: integer}
       additionalProperties: false
       type: object

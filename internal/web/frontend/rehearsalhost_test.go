@@ -1,10 +1,13 @@
 package frontend
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
@@ -51,4 +54,24 @@ func TestARehearsalCountsAgainstItsOrganizationsBudget(t *testing.T) {
 	}
 	must(t, conn.Of(s.g.client).SubmitToDirectory(t.Context(), &command.StopRehearsal{Organization: "acme", Rehearsal: "rh_1"}))
 	s.awaitEndOfRehearsal()
+}
+
+// Otherwise an owner could ask for a crowd within the quota, and send a larger one.
+func TestARehearsalEndsIfItsCrowdExceedsThePlan(t *testing.T) {
+	soak.Parallel(t)
+	s := startRehearsal(t, 10)
+	queue := s.base + "/api/v1/events/rehearsal-" + strings.Repeat("00", organization.RehearsalKeyBytes) + "/queue"
+	until(t, "the waiting room is open", func() bool { return newBrowser(t).do("POST", queue, struct{}{}).status == 200 })
+	for range 20 {
+		newBrowser(t).do("POST", queue, struct{}{}).want(200)
+	}
+	s.awaitEndOfRehearsal()
+	var all []organizer.Rehearsal
+	until(t, "the rehearsal has ended", func() bool {
+		all, _ = rehearsal.List(t.Context(), s.g.client, "evening")
+		return len(all) == 1 && all[0].State == organizer.RehearsalAborted
+	})
+	if want := "more than twice as many"; !strings.Contains(all[0].Summary, want) {
+		t.Errorf("got %q, want %q", all[0].Summary, want)
+	}
 }

@@ -61,10 +61,7 @@ const (
 	ordinaryLimit = 100
 )
 
-var (
-	errStopped  = errors.New("it was stopped")
-	errHostLost = errors.New("the frontend that ran it has stopped")
-)
+var errHostLost = errors.New("the frontend that ran it has stopped")
 
 func (s *Service) mayHost(r *running) bool {
 	return r != nil && s.cfg.Settlement == nil && time.Now().UnixMilli() >= r.LeaseUntilMs
@@ -117,7 +114,7 @@ func (h *host) renew(ctx context.Context, change func(*organization.RehearsalHos
 // follow stops the sale if the directory says so. latest may be nil.
 func (h *host) follow(latest *running) {
 	if latest != nil && latest.Stopped {
-		h.stop(errStopped)
+		h.stop(errors.New(cmp.Or(latest.Failure, "it was stopped")))
 	}
 }
 
@@ -177,11 +174,26 @@ func (h *host) sell(ctx context.Context) ([]byte, error) {
 	if err := h.announce(ctx, copies, plan.ProviderLimit); err != nil {
 		return nil, err
 	}
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer cancel()
+	watching.Go(func() { h.limitCrowd(ctx, copies[0].EventRef) })
 	result, err := director.Run(ctx)
 	if err != nil {
 		return nil, err
 	}
 	return json.Marshal(result.Report)
+}
+
+// limitCrowd stops the sale if far more visitors join than its plan has, which the organization's quota has allowed. It
+// returns when ctx ends. A visitor whose answer is lost may join twice.
+func (h *host) limitCrowd(ctx context.Context, room holdfast.EventRef) {
+	for range timing.Ticks(ctx, pollInterval) {
+		q, err := h.cfg.Client.Queue(ctx, room, client.AllowStale())
+		if err == nil && int(q.Joined) > 2*int(h.Plan.Visitors) {
+			h.stop(fmt.Errorf("it was started for %d visitors, and more than twice as many have come", h.Plan.Visitors))
+		}
+	}
 }
 
 // limitOf returns the requests a second that the real event's account allows.

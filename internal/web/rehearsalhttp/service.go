@@ -119,9 +119,9 @@ func (s *Service) read(ctx context.Context) (*running, error) {
 	return &running{Rehearsal: found[0], key: rehearsal.KeyOf(&found[0])}, nil
 }
 
-// withKey returns the running rehearsal if it has this key, and otherwise nil.
+// withKey returns the running rehearsal if it has this key and is not stopped, and otherwise nil.
 func (s *Service) withKey(key string) *running {
-	if r := s.running.Load(); r != nil && subtle.ConstantTimeCompare([]byte(key), []byte(r.key)) == 1 {
+	if r := s.running.Load(); r != nil && !r.Stopped && subtle.ConstantTimeCompare([]byte(key), []byte(r.key)) == 1 {
 		return r
 	}
 	return nil
@@ -171,7 +171,7 @@ var errNotReady = &holdfast.Error{Kind: holdfast.Unavailable, RetryAfter: time.S
 func (s *Service) Serve(request *server.Request) error {
 	r := s.withKey(request.PathValue("key"))
 	switch {
-	case r == nil || r.Stopped:
+	case r == nil:
 		return apierror.NotFound("rehearsal")
 	case r.Host.Process == s.process:
 		if h := s.hosted.Load(); h != nil {

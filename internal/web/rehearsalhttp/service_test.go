@@ -40,3 +40,16 @@ func TestTheKeyGivesNoAdvantageInARealSale(t *testing.T) {
 		}
 	}
 }
+
+func TestTheKeyOfAStoppedRehearsalDoesNothing(t *testing.T) {
+	s := New(Config{})
+	r := &running{key: "secret"}
+	r.Stopped = true
+	s.running.Store(r)
+	request := httptest.NewRequest(http.MethodGet, "/", nil)
+	request.Header.Set(rehearsal.VisitorHeader, "secret 10.0.0.9")
+	request.SetPathValue("event", "rehearsal-secret")
+	if address, counts := s.VisitorAddress(nil, request); counts {
+		t.Errorf("the request counts for %v, want for its real address", address)
+	}
+}
