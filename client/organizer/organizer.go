@@ -40,7 +40,7 @@ type Row struct {
 	Summary string // one line, without a full stop
 
 	BodyBytesMax int64 // 0 means 64 KiB
-	Unlimited    bool  // exempt from the caller's rate limit
+	Unlimited    bool  // exempt from the caller's rate limit, but not from that of the address
 	TakesShow    bool  // {event} may also be the name of a show, which stands for one of its dates
 
 	// The rest says how the command line shows the operation. All of it is optional: see commandline.go.

@@ -19,8 +19,13 @@ import (
 
 // This file receives the editor's forms, which may be large, and the files in them. Files stay in memory.
 
+// The size limits that the server must apply to the dashboard's requests.
 const (
-	uploadBytesMax = 24 << 20
+	UploadBytesMax = 24 << 20 // for UploadPatterns
+	FormBytesMax   = 64 << 10 // has room for the longest email to ticket holders, in any script and URL-encoded
+)
+
+const (
 	// heldPerBodyByte is the memory for a byte of a form: the growing buffer, the file in it, and a copy.
 	heldPerBodyByte = 4
 	uploadTimeout   = 3 * time.Minute
@@ -28,21 +33,26 @@ const (
 
 var editorPath = regexp.MustCompile(`^/(new|organization|events/[^/]+/edit)(/|$)`)
 
-// ReadsOwnBody reports whether a request is for a form of the editor or of the organization. The server must neither limit nor read its body:
-// the dashboard does both, once it knows the sender.
-func ReadsOwnBody(r *http.Request) bool {
-	path, ok := strings.CutPrefix(r.URL.Path, Path)
-	return ok && isEditorForm(r, path)
+// isUpload reports whether the route is a form of the editor or of the organization.
+func (r route) isUpload() bool {
+	path, isPost := strings.CutPrefix(r.pattern, "POST ")
+	return isPost && editorPath.MatchString(path)
 }
 
-func isEditorForm(r *http.Request, path string) bool {
-	// An escaped path can look like the editor's, and still belong to another route.
-	return r.Method == http.MethodPost && r.URL.RawPath == "" && editorPath.MatchString(path)
+// UploadPatterns returns those of Patterns whose forms may have files. The server must not read their bodies in advance:
+// the dashboard does that once it knows the sender.
+func UploadPatterns() (all []string) {
+	for _, r := range new(Dashboard).routes() {
+		if r.isUpload() {
+			all = append(all, r.pattern)
+		}
+	}
+	return all
 }
 
 // receive parses a form of the editor. It returns the function that gives its memory back to the budget.
 func (req *request) receive() (free func(), err error) {
-	size := int64(uploadBytesMax)
+	size := int64(UploadBytesMax)
 	if req.ContentLength >= 0 {
 		size = min(size, req.ContentLength)
 	}
@@ -54,9 +64,8 @@ func (req *request) receive() (free func(), err error) {
 	// Else the usual ones stay.
 	_ = control.SetReadDeadline(deadline)
 	_ = control.SetWriteDeadline(deadline.Add(time.Minute))
-	req.Body = http.MaxBytesReader(req.w, req.Body, uploadBytesMax)
 	if err = req.ParseForm(); err == nil {
-		err = req.ParseMultipartForm(uploadBytesMax)
+		err = req.ParseMultipartForm(UploadBytesMax)
 	}
 	if err == nil || errors.Is(err, http.ErrNotMultipart) {
 		return free, nil
@@ -65,7 +74,7 @@ func (req *request) receive() (free func(), err error) {
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {
 		return nil, apierror.New(http.StatusRequestEntityTooLarge, "too_large", fmt.Sprintf(
 			"the files have more than %d MB; nothing was changed: go back, and choose smaller ones",
-			uploadBytesMax>>20))
+			UploadBytesMax>>20))
 	}
 	return nil, apierror.Invalid("form", "it did not arrive whole; nothing was changed: go back, and send it again")
 }

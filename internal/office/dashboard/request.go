@@ -75,7 +75,7 @@ func (req *request) serve(route route) error {
 	if err := req.authorize(route.roles); err != nil {
 		return err
 	}
-	if isEditorForm(req.Request, req.URL.Path) {
+	if route.isUpload() {
 		free, err := req.receive()
 		if err != nil {
 			return err

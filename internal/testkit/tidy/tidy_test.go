@@ -216,6 +216,9 @@ func TestRules(t *testing.T) {
 			return
 		}
 		documented[dir] = documented[dir] || f.Doc != nil
+		for _, c := range checkRoutes(name, f) {
+			t.Error(c)
+		}
 		if dir == "internal/office/dashboard" {
 			for _, c := range checkDashboardFile(name, f) {
 				t.Error(c)

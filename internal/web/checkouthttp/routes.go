@@ -9,18 +9,19 @@ import (
 
 // Routes lists the checkout's part of the API, its pages, and the routes of the provider and of edge frontends.
 func (s *Service) Routes() (routes server.Routes) {
-	routes.Add("POST /api/v1/holds/{hold}/checkout", overload.Buyer, s.cfg.Shop.WithHold(s.beginCheckout))
-	routes.Add("POST /api/v1/holds/{hold}/confirm", overload.Buyer, s.cfg.Shop.WithHold(s.getPaymentStatus))
-	routes.Add("POST /api/v1/orders/{order}/pay", overload.Buyer, s.cfg.Orders.WithOrder(s.payAgain))
-	routes.Add("POST /api/v1/orders/{order}/confirm", overload.Buyer, s.cfg.Orders.WithOrder(s.getRepaymentStatus))
+	routes.Add("POST /api/v1/holds/{hold}/checkout", server.Buyer, s.cfg.Shop.WithHold(s.beginCheckout))
+	routes.Add("POST /api/v1/holds/{hold}/confirm", server.Buyer, s.cfg.Shop.WithHold(s.getPaymentStatus))
+	routes.Add("POST /api/v1/orders/{order}/pay", server.Buyer, s.cfg.Orders.WithOrder(s.payAgain))
+	routes.Add("POST /api/v1/orders/{order}/confirm", server.Buyer, s.cfg.Orders.WithOrder(s.getRepaymentStatus))
 
-	routes.Add("POST "+accounts.WebhookPath, overload.Internal, s.webhook)
-	routes.Add("POST "+accounts.WebhookPathOf("{organization}"), overload.Internal, s.webhook)
-	routes.Add("POST "+checkout.SettlementPath+"{action}", overload.Internal, s.serveSettlement)
-	routes.Add("GET /e/{event}/checkout", overload.Buyer, server.Page(s.checkoutPage))
-	routes.Add("POST /e/{event}/checkout", overload.Buyer, server.Form(s.checkoutForm))
-	routes.Add("POST /e/{event}/tab", overload.Buyer, s.continueInTab)
-	routes.Add("GET /o/{order}/pay", overload.Buyer, s.cfg.Orders.WithOrder(s.payAgainPage))
-	routes.Add("POST /o/{order}/pay", overload.Buyer, s.cfg.Orders.WithOrder(s.payAgainForm))
+	webhooks := server.NewLimits(overload.Internal, server.WebhookRate, checkout.WebhookBytesMax).ReadByHandler()
+	routes.Add("POST "+accounts.WebhookPath, webhooks, s.webhook)
+	routes.Add("POST "+accounts.WebhookPathOf("{organization}"), webhooks, s.webhook)
+	routes.Add("POST "+checkout.SettlementPath+"{action}", server.Forwarded, s.serveSettlement)
+	routes.Add("GET /e/{event}/checkout", server.Buyer, server.Page(s.checkoutPage))
+	routes.Add("POST /e/{event}/checkout", server.Buyer, server.Form(s.checkoutForm))
+	routes.Add("POST /e/{event}/tab", server.Buyer, s.continueInTab)
+	routes.Add("GET /o/{order}/pay", server.Buyer, s.cfg.Orders.WithOrder(s.payAgainPage))
+	routes.Add("POST /o/{order}/pay", server.Buyer, s.cfg.Orders.WithOrder(s.payAgainForm))
 	return routes
 }

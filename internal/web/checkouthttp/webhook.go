@@ -3,18 +3,16 @@ package checkouthttp
 import (
 	"errors"
 	"io"
-	"net/http"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
-	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
 // webhook handles a webhook of the payment provider. It answers 2xx only after the resulting changes are committed, and
 // 503 if that is not possible right now. The provider then sends the webhook again.
 func (s *Service) webhook(r *server.Request) error {
-	body, err := io.ReadAll(http.MaxBytesReader(r.Writer, r.Body, checkout.WebhookBytesMax))
+	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		return apierror.Invalid("body", "it cannot be read")
 	}

@@ -26,6 +26,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/server"
 	"github.com/holdfast-db/holdfast/internal/web/signin"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -109,6 +110,7 @@ type Config struct {
 	readTimeout    time.Duration
 	beaconInterval time.Duration
 	eventsMax      int
+	rates          server.RateLimits
 }
 
 // usesHTTPS reports whether browsers reach the site by TLS.
@@ -250,6 +252,14 @@ func (l Limits) withDefaults() Limits {
 	return l
 }
 
+// rates returns this frontend's limits on the requests of one address.
+func (l *Limits) rates() server.RateLimits {
+	return server.NewRateLimits(server.RateLimit{
+		PerSecond: l.AddressPerSecond / float64(l.Frontends),
+		Burst:     max(l.AddressBurst/l.Frontends, 1),
+	})
+}
+
 // callsMax limits the concurrent calls to each outside service to an eighth of InFlightMax, so that one slow service
 // cannot block all other requests.
 func (l *Limits) callsMax() int64 { return max(int64(l.InFlightMax)/8, 1) }
@@ -260,13 +270,8 @@ func setDefault[T int | float64](limit *T, value T) {
 	}
 }
 
-// Size limits for a single request.
-const (
-	bodyBytesMax int64 = 16 << 10
-	// eventFormBytesMax has room for the longest mail to buyers, in any script and URL-encoded.
-	eventFormBytesMax int64 = 64 << 10
-	headerBytesMax          = 16 << 10
-)
+// headerBytesMax limits the headers of a request. Each route has the limit of its body.
+const headerBytesMax = 16 << 10
 
 // ConnsMaxDefault is the default of Limits.ConnsMax.
 const ConnsMaxDefault = 20_000

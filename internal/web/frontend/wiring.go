@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"net/http"
@@ -9,7 +10,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
-	"github.com/holdfast-db/holdfast/internal/office/dashboard"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
@@ -103,8 +103,7 @@ func (s *Server) buildShared() {
 		Origins:        cfg.Origins,
 		ReturnTo:       cfg.ReturnTo,
 		Gate:           &s.gate,
-		PerAddress:     overload.NewNetworkShare(limits.AddressPerSecond, limits.AddressBurst, limits.Frontends),
-		ReadsOwnBody:   dashboard.ReadsOwnBody,
+		Rates:          cmp.Or(cfg.rates, limits.rates()),
 		CrowdAddress:   s.rehearsals.VisitorAddress,
 		Registry:       s.registry,
 		Tracer:         cfg.Tracer,

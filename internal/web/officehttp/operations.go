@@ -111,7 +111,6 @@ func (s *Service) staffRoles(r *server.Request) ([]holdfast.User, error) {
 
 // readOperation fills in the request of an operation, to which in points.
 func readOperation(r *server.Request, row *organizer.Row, in reflect.Value) error {
-	r.Body = http.MaxBytesReader(r.Writer, r.Body, operation.BodyBytesMax(row))
 	if err := r.ReadLargeJSON(in.Interface(), operation.BodyValuesMax(row)); err != nil {
 		return err
 	}

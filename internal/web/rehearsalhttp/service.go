@@ -36,6 +36,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -150,6 +151,9 @@ func (s *Service) VisitorAddress(w http.ResponseWriter, request *http.Request) (
 }
 
 func (r *running) isAboutCopy(request *http.Request) bool {
+	if strings.HasPrefix(request.URL.Path, "/static/") { // the copy's pages need these files
+		return true
+	}
 	if name := request.PathValue("event"); name != "" {
 		return strings.HasPrefix(name, rehearsal.CopyName(r.key)) && !strings.HasPrefix(request.URL.Path, organizer.Path) &&
 			!strings.HasPrefix(request.URL.Path, "/dashboard")
@@ -161,14 +165,19 @@ func (r *running) isAboutCopy(request *http.Request) bool {
 	return err == nil && slices.Contains(r.Host.Copies, order.Event())
 }
 
-// Pattern is the http.ServeMux pattern of Serve, without a method.
-const Pattern = rehearsal.Path + "{key}/{rest...}"
+// Routes lists the routes of the director and the test provider. They read no body without the key of the running rehearsal.
+func (s *Service) Routes() (routes server.Routes) {
+	limits := server.NewLimits(overload.Internal, server.RehearsalRate, rehearsal.DeliveryBytesMax).ReadByHandler()
+	routes.AddUnchecked("GET "+rehearsal.Path+"{key}/{rest...}", limits, s.serve)
+	routes.AddUnchecked("POST "+rehearsal.Path+"{key}/{rest...}", limits, s.serve)
+	return routes
+}
 
 var errNotReady = &holdfast.Error{Kind: holdfast.Unavailable, RetryAfter: time.Second,
 	Message: "no frontend has made the copy of the event yet"}
 
-// Serve answers a request for the director or the test provider, or passes it on to the host.
-func (s *Service) Serve(request *server.Request) error {
+// serve answers a request for the director or the test provider, or passes it on to the host.
+func (s *Service) serve(request *server.Request) error {
 	r := s.withKey(request.PathValue("key"))
 	switch {
 	case r == nil:

@@ -53,3 +53,14 @@ func TestTheKeyOfAStoppedRehearsalDoesNothing(t *testing.T) {
 		t.Errorf("the request counts for %v, want for its real address", address)
 	}
 }
+
+// A million visitors load the files of the copy's pages from a few addresses.
+func TestStaticFilesCountForEachVisitorOfTheCrowd(t *testing.T) {
+	s := New(Config{})
+	s.running.Store(&running{key: "secret"})
+	request := httptest.NewRequest(http.MethodGet, "/static/shop.css", nil)
+	request.Header.Set(rehearsal.VisitorHeader, "secret 10.0.0.9")
+	if address, _ := s.VisitorAddress(nil, request); address.String() != "240.0.0.9" {
+		t.Errorf("the request counts for %v, want 240.0.0.9", address)
+	}
+}

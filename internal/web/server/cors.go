@@ -21,15 +21,15 @@ func (s *Server) allowOrigin(h http.Header, r *http.Request) (allowed bool) {
 }
 
 // Preflight answers a CORS preflight request to the API.
-func (s *Server) Preflight(w http.ResponseWriter, r *http.Request) {
-	h := w.Header()
-	if s.allowOrigin(h, r) {
+func (s *Server) Preflight(r *Request) error {
+	h := r.Writer.Header()
+	if s.allowOrigin(h, r.Request) {
 		h.Set("Access-Control-Allow-Methods", "GET, POST, PUT, PATCH, DELETE")
 		h.Set("Access-Control-Allow-Headers",
 			"Authorization, Content-Type, Idempotency-Key, If-None-Match, Last-Event-ID, Traceparent")
 		h.Set("Access-Control-Max-Age", "7200")
 	}
-	w.WriteHeader(http.StatusNoContent)
+	return r.NoContent()
 }
 
 var crossOrigin = http.NewCrossOriginProtection()

@@ -17,15 +17,15 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/page"
 )
 
-// guard wraps a handler in the limit on concurrent requests and the per-IP rate limit, and sends the handler's error,
+// guard wraps a handler in the limit on concurrent requests and the route's rate limit, and sends the handler's error,
 // if any, as the response. It reads the request body first, so that slow uploads do not count toward the concurrency
 // limit.
-func (s *Server) guard(c overload.Class, next Handler) http.HandlerFunc {
+func (s *Server) guard(limits Limits, next Handler) http.HandlerFunc {
+	c := limits.class
+	perAddress := s.perAddress[limits.rate]
 	return func(w http.ResponseWriter, from *http.Request) {
 		r := s.NewRequest(w, from)
-		// Internal requests such as webhooks may be larger, so their handlers read the body themselves. So does the
-		// dashboard's editor.
-		if c != overload.Internal && r.ContentLength != 0 && !s.cfg.ReadsOwnBody(from) {
+		if !limits.handlerReads && r.ContentLength != 0 {
 			s.uploads.Add(1)
 			body, err := io.ReadAll(r.Body)
 			s.uploads.Add(-1)
@@ -42,12 +42,10 @@ func (s *Server) guard(c overload.Class, next Handler) http.HandlerFunc {
 			return
 		}
 		defer s.cfg.Gate.Leave(c, r.Address)
-		if c != overload.Internal {
-			if wait, ok := s.cfg.PerAddress.Take(r.Address); !ok {
-				r.fail(r.LimitExceeded(wait, "too_many_requests",
-					"too many requests from your address; nothing was changed"))
-				return
-			}
+		if wait, ok := perAddress.Take(r.Address); !ok {
+			r.fail(r.LimitExceeded(wait, "too_many_requests",
+				"too many requests from your address; nothing was changed"))
+			return
 		}
 		if err := next(r); err != nil {
 			r.fail(err)

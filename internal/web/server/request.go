@@ -49,7 +49,7 @@ func (r *Request) CheckIdempotencyKey() error {
 // Now returns the time by the frontend's clock.
 func (r *Request) Now() time.Time { return r.server.cfg.Now() }
 
-// NewRequest parses the sender's address and credentials. Serve calls it for every route. w may be nil if the caller
+// NewRequest parses the sender's address and credentials. Handler calls it for every route. w may be nil if the caller
 // writes no response.
 func (s *Server) NewRequest(w http.ResponseWriter, from *http.Request) *Request {
 	r := &Request{

@@ -1,7 +1,7 @@
 // Package server has what every handler of a frontend needs: the parsed request, the ways to answer it, errors,
 // cookies, the frame of a page, and the limits that apply before a handler runs. It has no routes of its own.
 //
-// Server.Serve turns a Route into an http.Handler. It reads the visitor's credentials (visitor.go), applies the limits
+// Server.Handler turns Routes into an http.Handler. It reads the visitor's credentials (visitor.go), applies the limits
 // (limits.go), checks the origin (cors.go), and finds the event in the cache. The route's handler reads the body, calls
 // the cluster, and writes the response. If it returns an error, errors.go translates that to an HTTP status and a
 // message, which says what happened to the visitor's seats and when to retry.
@@ -44,11 +44,9 @@ type Config struct {
 	Origins        []string
 	ReturnTo       []string
 
-	Gate       *overload.Gate           // sheds load by the class of each route
-	Budget     *budget.Budget           // nil admits all work
-	PerAddress *overload.NetworkBuckets // limits the requests of each client network
-	// ReadsOwnBody reports whether the handler of a request reads a large body itself.
-	ReadsOwnBody func(*http.Request) bool
+	Gate   *overload.Gate // sheds load by the class of each route
+	Budget *budget.Budget // nil admits all work
+	Rates  RateLimits     // limit the requests of each client network
 
 	Registry prometheus.Registerer // gets the metrics of requests
 	Tracer   *tracing.Tracer
@@ -62,6 +60,7 @@ type Config struct {
 type Server struct {
 	cfg           Config
 	metrics       *metrics
+	perAddress    [rateEnd]*overload.NetworkBuckets
 	overloadPages httpcache.Cache // cached error pages for load shedding
 	uploads       atomic.Int64    // requests whose body is being read
 	overLimit     atomic.Uint64   // requests refused by a per-IP or per-buyer limit
@@ -69,7 +68,13 @@ type Server struct {
 }
 
 // New returns a Server. It starts no goroutine.
-func New(cfg Config) *Server { return &Server{cfg: cfg, metrics: newMetrics(cfg.Registry)} }
+func New(cfg Config) *Server {
+	s := &Server{cfg: cfg, metrics: newMetrics(cfg.Registry)}
+	for rate := VisitorRate; rate < rateEnd; rate++ {
+		s.perAddress[rate] = overload.NewNetworkBuckets(cfg.Rates[rate].PerSecond, cfg.Rates[rate].Burst)
+	}
+	return s
+}
 
 // Uploads returns the number of requests whose body has not arrived completely.
 func (s *Server) Uploads() int64 { return s.uploads.Load() }
