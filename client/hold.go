@@ -30,7 +30,7 @@ type HoldRequest struct {
 	Selections []Selection      // 1 to 8
 	// Allocation names the pool of seats to take from, such as "press". Empty means the seats that are on sale now.
 	Allocation string
-	Code       holdfast.AccessCode // optional; create it with eventspec.AccessCodeOf or eventspec.AddressCodeOf
+	Code       holdfast.AccessCode // optional; create it with eventspec.AccessCodeOf or email.Address.AccessCode
 	// ByIndex can take the place of Selections and Allocation.
 	ByIndex IndexSelections
 }

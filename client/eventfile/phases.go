@@ -3,12 +3,12 @@ package eventfile
 import (
 	"bytes"
 	"fmt"
-	"net/mail"
 	"slices"
 	"time"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/input/suggest"
@@ -100,10 +100,11 @@ func (f *reader) readAudience(in Audience, out *eventspec.Phase, field string) {
 	for _, text := range in {
 		code, err := holdfast.ParseAccessCode(text)
 		if err != nil {
-			if address, err := mail.ParseAddress(text); err != nil || address.Address != text {
+			address, err := email.Parse(text)
+			if err != nil {
 				f.addError(field, "%q is neither everyone, codes nor a mail address", text)
 			}
-			code = eventspec.AddressCodeOf(text)
+			code = address.AccessCode()
 		}
 		out.Addresses = append(out.Addresses, code)
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
@@ -67,7 +68,7 @@ func TestCounterCustomerGetsTickets(t *testing.T) {
 	must(t, err)
 	id, _ := holdfast.ParseHoldID(hold)
 	if p, found, err := person.NewVault(masters, person.StoreOf(s.client)).Lookup(t.Context(), person.StoreOf(s.client),
-		s.event, id); err != nil || !found || p.Mail != "ann@example.org" ||
+		s.event, id); err != nil || !found || p.Mail.String() != "ann@example.org" ||
 		p.Name != "Ann" {
 		t.Errorf("the stored buyer: found %t, %v", found, err)
 	}
@@ -76,7 +77,7 @@ func TestCounterCustomerGetsTickets(t *testing.T) {
 	withStdin(t, "anna@example.org\n")
 	s.must("order", "mail", "paid", order, "--mail", "--master-keys-file", keys)
 	if p, _, err := person.NewVault(masters, person.StoreOf(s.client)).Lookup(t.Context(), person.StoreOf(s.client),
-		s.event, id); err != nil || p.Mail != "anna@example.org" ||
+		s.event, id); err != nil || p.Mail.String() != "anna@example.org" ||
 		p.Name != "Ann" {
 		t.Errorf("the corrected address was not stored: %v", err)
 	}
@@ -113,7 +114,7 @@ func TestOrderFindReadsMailFromStdin(t *testing.T) {
 	must(t, err)
 	_, err = s.client.BeginPayment(t.Context(),
 		client.PaymentRequest{Event: s.event, Buyer: operation.ParseBuyer("ann"), Hold: hold, Attempt: 1, Amount: q.Total,
-			MailHash: person.NewVault(masters, person.StoreOf(s.client)).MailHash("", "ann@example.org")})
+			MailHash: person.NewVault(masters, person.StoreOf(s.client)).MailHash("", email.MustParse("ann@example.org"))})
 	must(t, err)
 	_, err = s.client.Sell(t.Context(), client.SellRequest{Event: s.event, Hold: hold, SaleKind: holdfast.SoldByPayment,
 		Attempt: 1, Amount: q.Total, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "acct_sandbox"})

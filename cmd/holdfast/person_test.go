@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -28,7 +29,7 @@ func createPerson(
 		Selections: []client.Selection{client.SeatIndexes{seat}},
 	})
 	must(t, err)
-	blob, err := v.Encrypt(ctx, event.ID, h.ID, person.Person{Mail: mail})
+	blob, err := v.Encrypt(ctx, event.ID, h.ID, person.Person{Mail: email.MustParse(mail)})
 	must(t, err)
 	must(t, person.StoreOf(c).PutPerson(ctx, event, h.ID, blob))
 	if buys {

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
@@ -54,7 +55,7 @@ func (f *festival) sell(ctx context.Context) error {
 	h, err := f.hold(ctx)
 	if err == nil {
 		var blob []byte
-		blob, err = f.vault.Encrypt(ctx, f.event.ID, h.ID, person.Person{Name: "Zoë Müller", Mail: "zoe@example.org"})
+		blob, err = f.vault.Encrypt(ctx, f.event.ID, h.ID, person.Person{Name: "Zoë Müller", Mail: email.MustParse("zoe@example.org")})
 		if err == nil {
 			err = person.StoreOf(f.client).PutPerson(ctx, f.event, h.ID, blob)
 		}

@@ -19,7 +19,7 @@ type Phase struct {
 	Closes   LocalTime `cbor:"3,keyasint,omitzero"`
 	Audience Audience  `cbor:"4,keyasint,omitzero"`
 	// Addresses lists who may buy if Audience is ForAddresses. It holds the hashes of their mail addresses (see
-	// AddressCodeOf), sorted.
+	// Address.AccessCode in client/email), sorted.
 	Addresses []holdfast.AccessCode `cbor:"5,keyasint,omitempty"`
 	// Allocations lists the pools of seats that this phase sells, in ascending order. Empty means the public seats.
 	Allocations []holdfast.AllocationIndex `cbor:"6,keyasint,omitempty"`

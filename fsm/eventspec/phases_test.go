@@ -9,16 +9,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// The hashes of access codes and mail addresses must never change, because shards have stored them.
+// The hashes of access codes must never change, because shards have stored them.
 func TestCodesAreStable(t *testing.T) {
 	code := eventspec.AccessCodeOf("gold-2027 ab")
-	address := eventspec.AddressCodeOf(" Ann@Example.org")
 	if code != eventspec.AccessCodeOf("GOLD2027AB") || code.String() != "code_ef9760cd73a57f1ff25b0188609f4c92" {
 		t.Errorf("the access code is %s", code)
-	}
-	if address != eventspec.AddressCodeOf("ann@example.org") ||
-		address.String() != "code_fa1c4d9580b351d8546c637c5f7c745c" {
-		t.Errorf("the mail address is %s", address)
 	}
 }
 

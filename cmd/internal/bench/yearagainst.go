@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/internal/testkit/company"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
@@ -47,7 +48,7 @@ func (s *yearSite) openFilled(ctx context.Context, f *yearFlags, events int, bui
 	if err != nil {
 		return err
 	}
-	s.regulars = []person.Person{{Name: "Ottilie Zwirnemann", Mail: "ottilie.zwirnemann@example.net"}}
+	s.regulars = []person.Person{{Name: "Ottilie Zwirnemann", Mail: email.MustParse("ottilie.zwirnemann@example.net")}}
 	year, month, _ := time.Now().Date()
 	s.quietMonth = time.Date(year, month-6, 1, 0, 0, 0, 0, time.UTC)
 
@@ -77,7 +78,7 @@ func (s *yearSite) sellEvent(ctx context.Context, c organizer.Caller, number, or
 	for i := range orders {
 		buyer := visitor.NumberedBuyer(number*orders + i)
 		if i == 0 && number <= regularsEvents {
-			buyer = visitor.Buyer{Name: s.regulars[0].Name, Mail: s.regulars[0].Mail}
+			buyer = visitor.Buyer{Name: s.regulars[0].Name, Mail: s.regulars[0].Mail.String()}
 		}
 		sale := organizer.SellRequest{EventAction: organizer.EventAction{Event: name},
 			Selection: organizer.Selection{General: 2}, By: "cash", Name: buyer.Name, Mail: buyer.Mail}

@@ -75,7 +75,7 @@ func (s *yearSite) takings(ctx context.Context) (int, error) {
 }
 
 func (s *yearSite) searchMail(ctx context.Context) (int, error) {
-	return s.search(ctx, s.regulars[0].Mail)
+	return s.search(ctx, s.regulars[0].Mail.String())
 }
 
 // searchName searches for the first six letters of a last name.
@@ -119,7 +119,7 @@ func (s *yearSite) findMyOrders(ctx context.Context) (int, error) {
 		return 0, errors.New("the page has no form")
 	}
 	s.mailsDue++
-	mail := s.regulars[s.mailsDue%int64(len(s.regulars))].Mail
+	mail := s.regulars[s.mailsDue%int64(len(s.regulars))].Mail.String()
 	_, err = fetch(ctx, browser, http.MethodPost, s.url()+"/find", url.Values{"csrf": {string(token[1])}, "mail": {mail}})
 	if err != nil {
 		return 0, err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -460,7 +461,7 @@ func (p *purchase) offer(b *browser, l link, number int, friend string) string {
 	b.post(l.api(fmt.Sprintf("/tickets/%d/offer", number)), object{"mail": friend}).must()
 	order := p.read()
 	transfer, _ := order.OpenOffer(holdfast.TicketNumber(number), p.now())
-	return p.tokenOf(p.secrets.AcceptPath(p.id, transfer.ID, friend))
+	return p.tokenOf(p.secrets.AcceptPath(p.id, transfer.ID, email.MustParse(friend)))
 }
 
 // accept returns the friend's link.

@@ -72,7 +72,7 @@ func masterKey(s *site) credential {
 		}
 		vault := person.NewVault(person.NewMasterKeys(func() *secretfile.Set { return set }), store)
 		buyer, _, err := vault.Lookup(s.Context(), store, s.gala, p.id.Hold())
-		return err == nil && buyer.Mail == p.address
+		return err == nil && buyer.Mail.String() == p.address
 	}
 	key := newest(s.masterKeys.Load())
 	p := s.buy()

@@ -173,14 +173,14 @@ func (s *site) takeMail(address string) (m mail.Message) {
 	s.until("a mail reaches "+address, func() bool {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		at := slices.IndexFunc(s.mails, func(m mail.Message) bool { return strings.EqualFold(m.To.Mail, address) })
+		at := slices.IndexFunc(s.mails, func(m mail.Message) bool { return strings.EqualFold(m.To.Mail.String(), address) })
 		if at >= 0 {
 			m = s.mails[at]
 			s.mails = slices.Delete(s.mails, at, at+1)
 		}
 		return at >= 0
 	})
-	if m.ReplyTo != "" {
+	if !m.ReplyTo.IsZero() {
 		s.Errorf("a reply to %q takes its link or code to %s", m.Subject, m.ReplyTo)
 	}
 	return m

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
@@ -101,7 +102,7 @@ func (e *Entrants) enter(ctx context.Context, n int) error {
 	var random [6]byte
 	rand.Read(random[:])
 	id := holdfast.NewBallotEntryID(e.event.ID, time.Now(), random)
-	address := visitor.NumberedBuyer(n).Mail
+	address := email.MustParse(visitor.NumberedBuyer(n).Mail)
 	encrypted, err := e.vault.Encrypt(ctx, e.event.ID, id, person.Person{Mail: address, Language: "en"})
 	if err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 
 	gomail "github.com/wneessen/go-mail"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -47,7 +48,11 @@ func (m *mailbox) keep(to string, raw []byte) (subject string, _ error) {
 	if err != nil {
 		return "", err
 	}
-	message := mail.Message{To: person.Person{Mail: to}}
+	address, err := email.Parse(to)
+	if err != nil {
+		return "", err
+	}
+	message := mail.Message{To: person.Person{Mail: address}}
 	for _, encoded := range parsed.GetGenHeader(gomail.HeaderSubject) {
 		if message.Subject, err = new(mime.WordDecoder).DecodeHeader(encoded); err != nil {
 			return "", err

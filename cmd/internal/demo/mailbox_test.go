@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -30,7 +31,7 @@ func TestTheMailboxShowsAMailWithItsLinks(t *testing.T) {
 		t.Fatal(err)
 	}
 	link := "http://127.0.0.1:1/e/a/offer?t=" + strings.Repeat("x", 100)
-	err = sender.Deliver(t.Context(), mail.Message{To: person.Person{Mail: "ada@example.org"}, Subject: "Glück gehabt",
+	err = sender.Deliver(t.Context(), mail.Message{To: person.Person{Mail: email.MustParse("ada@example.org")}, Subject: "Glück gehabt",
 		Text: "Schön: <b>\n" + link + "\n", HTML: "<p>other</p>"})
 	if err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -101,12 +102,16 @@ type eventHolds struct {
 }
 
 // readAddress returns the address on standard input, and a vault that can find it.
-func (f eraseFlags) readAddress(cmd *cobra.Command, c *client.Client) (*person.Vault, string, error) {
+func (f eraseFlags) readAddress(cmd *cobra.Command, c *client.Client) (*person.Vault, email.Address, error) {
 	masters, err := person.ReadMasterKeys(f.masterKeysFile)
 	if err != nil {
-		return nil, "", err
+		return nil, email.Address{}, err
 	}
-	mail, err := cli.ReadLine(cmd.InOrStdin())
+	line, err := cli.ReadLine(cmd.InOrStdin())
+	if err != nil {
+		return nil, email.Address{}, err
+	}
+	mail, err := email.Parse(line)
 	return person.NewVault(masters, person.StoreOf(c)), mail, err
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
@@ -85,7 +86,8 @@ func (a *app) linkTarget(cmd *cobra.Command, args []string) (site, address strin
 	return cmp.Or(strings.Join(args, ""), a.Served.PublicURL), address, nil
 }
 
-// OnlyOwner returns the mail address of the owner among users, or "" if there is none or several.
+// OnlyOwner returns the mail address of the owner among users, or "" if there is none or several, or if
+// that address cannot sign in.
 func OnlyOwner(users []holdfast.User) (address string) {
 	for _, u := range users {
 		if u.Role == holdfast.RoleOwner && !apikey.Is(u.Mail) {
@@ -94,6 +96,9 @@ func OnlyOwner(users []holdfast.User) (address string) {
 			}
 			address = u.Mail
 		}
+	}
+	if parsed, _ := email.Parse(address); parsed.String() != address {
+		return ""
 	}
 	return address
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
@@ -93,7 +94,7 @@ func readPersonalQuery(c *command, isMail bool) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if _, invalid := person.Clean(person.Person{Mail: text}); isMail && invalid != nil {
+	if _, invalid := email.Parse(text); isMail && invalid != nil {
 		return "", c.usage("--mail: standard input does not begin with a mail address")
 	}
 	return text, nil
@@ -101,10 +102,14 @@ func readPersonalQuery(c *command, isMail bool) (string, error) {
 
 // exactAddress returns the search text for a mail address. For an operator it is the address's keyed hash, which also finds
 // orders whose buyer is not stored. The site looks up an address by itself.
-func exactAddress(c *command, event organizer.EventRef, address string) (string, error) {
+func exactAddress(c *command, event organizer.EventRef, typed string) (string, error) {
 	session, err := c.app.Session()
 	if session != nil || err != nil {
-		return address, err
+		return typed, err
+	}
+	address, err := email.Parse(typed)
+	if err != nil {
+		return "", err
 	}
 	masters, err := person.ReadMasterKeys(c.Flags().Lookup("master-keys-file").Value.String())
 	if err != nil {

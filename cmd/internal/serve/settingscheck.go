@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/settings"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -160,8 +161,12 @@ func (s *server) checkMail(ctx context.Context, sendTo string) (string, error) {
 	if sendTo == "" {
 		err = smtp.Probe(ctx)
 	} else {
+		to, invalid := email.Parse(sendTo)
+		if invalid != nil {
+			return "", errors.New("--send-to is not an email address")
+		}
 		result = f.sections.SMTP.Host + " has accepted a mail; look for it, also among the spam"
-		err = smtp.Deliver(ctx, mail.Message{To: person.Person{Mail: sendTo}, Subject: "Your ticket shop can send mail",
+		err = smtp.Deliver(ctx, mail.Message{To: person.Person{Mail: to}, Subject: "Your ticket shop can send mail",
 			Text: "This is a test by \"holdfast settings check\". Buyers get their tickets from the same sender.\n"})
 	}
 	if failure, ok := errors.AsType[*payment.Error](err); ok {

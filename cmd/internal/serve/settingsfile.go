@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"net"
-	netmail "net/mail"
 	"os"
 	"slices"
 	"strings"
@@ -19,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/payments"
 	"github.com/holdfast-db/holdfast/cmd/internal/settings"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/document/mail/envelope"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/store/disk"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
@@ -70,7 +70,7 @@ var listenFormat = settings.Format{Description: "an address like 127.0.0.1:8080"
 var mailFormat = settings.Format{
 	Description: "an address like Tickets <tickets@example.org>",
 	Matches: func(value string) bool {
-		_, err := netmail.ParseAddress(value)
+		_, err := envelope.ParseParty(value)
 		return err == nil
 	},
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
@@ -20,7 +21,7 @@ import (
 
 // FriendLinks makes the paths that friends open. *clustersecret.Secrets implements it.
 type FriendLinks interface {
-	AcceptPath(order holdfast.OrderID, transfer holdfast.TransferID, address string) string
+	AcceptPath(order holdfast.OrderID, transfer holdfast.TransferID, address email.Address) string
 	HolderPath(ticket holdfast.TicketID, transfer holdfast.TransferID) string
 }
 

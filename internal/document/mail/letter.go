@@ -10,6 +10,7 @@ import (
 	"sync"
 	text "text/template"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -42,7 +43,7 @@ func (l Letter) To(recipient person.Person) (Message, error) {
 	message, err := render(messageView{Letter: l})
 	message.To = recipient
 	if l.HasSecret {
-		message.ReplyTo = ""
+		message.ReplyTo = email.Address{}
 	}
 	return message, err
 }
@@ -125,8 +126,8 @@ func render(v messageView) (Message, error) {
 	if len(subject) > subjectBytesMax {
 		subject = strings.ToValidUTF8(subject[:subjectBytesMax-len("…")], "") + "…"
 	}
-	message := Message{Subject: subject, Text: strings.TrimSpace(plain.String()) + "\n", HTML: rich.String(),
-		ReplyTo: cmp.Or(v.ContactMail, v.Look.Mail)}
+	message := Message{Subject: subject, Text: strings.TrimSpace(plain.String()) + "\n", HTML: rich.String()}
+	message.ReplyTo, _ = email.Parse(cmp.Or(v.ContactMail, v.Look.Mail)) // a bad one is no reason to withhold the email
 	if v.Brand != nil && v.Brand.Profile.Name != "" {
 		message.FromName = oneLine(v.Look.Name)
 	}

@@ -16,6 +16,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -26,10 +27,11 @@ type Message struct {
 	To person.Person
 	ID string // Message-ID without brackets and domain, stable across retries; random if empty
 	// FromName replaces the name of the configured sender, and ReplyTo the address for replies. Each may be empty.
-	FromName, ReplyTo string
-	Subject           string
-	Text              string
-	HTML              string // may be empty
+	FromName string
+	ReplyTo  email.Address
+	Subject  string
+	Text     string
+	HTML     string // may be empty
 	// Calendar is an iCalendar file that is attached; may be empty.
 	Calendar []byte
 	// Tickets is a PDF that is attached under the name TicketsName; may be empty.

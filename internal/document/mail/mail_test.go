@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/mail/mailtest"
@@ -22,7 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
-var anna = person.Person{Mail: "anna@example.org", Name: "Anna Ångström"}
+var anna = person.Person{Mail: email.MustParse("anna@example.org"), Name: "Anna Ångström"}
 
 func must(t testing.TB, err error) {
 	t.Helper()
@@ -92,7 +93,7 @@ func TestSMTPDeliversMessage(t *testing.T) {
 	}
 	h := mails[0].Message(t).Header
 	to, err := h.AddressList("To")
-	if err != nil || to[0].Name != anna.Name || to[0].Address != anna.Mail {
+	if err != nil || to[0].Name != anna.Name || to[0].Address != anna.Mail.String() {
 		t.Errorf("the recipient is %v, %v", to, err)
 	}
 	subject, _ := new(mime.WordDecoder).DecodeHeader(h.Get("Subject"))
@@ -119,7 +120,7 @@ func TestEveryValidCharacterIsSent(t *testing.T) {
 		c.ReplyTo = "hilfe@büro.example"
 	})
 	l := sampleMessage()
-	l.To = person.Person{Mail: "anna@Müller.example", Name: "Anna\u00a0Ångström \U0001F469\u200d\U0001F3A4"}
+	l.To = person.Person{Mail: email.MustParse("anna@Müller.example"), Name: "Anna\u00a0Ångström \U0001F469\u200d\U0001F3A4"}
 	l.Subject = "Your tickets for Sigur\u00a0Rós \u2013 \u96ea\u3000\U0001F469\u200d\U0001F3A4"
 	must(t, o.Deliver(t.Context(), l))
 	got := server.Mails()[0]
@@ -150,8 +151,7 @@ func TestHeaderInjectionIsRefused(t *testing.T) {
 		"subject long": func(l *mail.Message) { l.Subject = strings.Repeat("x", holdfast.MessageSubjectBytesMax+1) },
 		"no subject":   func(l *mail.Message) { l.Subject = "" },
 		"name":         func(l *mail.Message) { l.To.Name = "Anna\r\nBcc: everybody@example.org" },
-		"address":      func(l *mail.Message) { l.To.Mail = "anna@example.org>\r\nRCPT TO:<everybody@example.org" },
-		"two":          func(l *mail.Message) { l.To.Mail = "anna@example.org, everybody@example.org" },
+		"no address":   func(l *mail.Message) { l.To.Mail = email.Address{} },
 		"id":           func(l *mail.Message) { l.ID = "x>\r\nBcc: everybody@example.org" },
 		"no text":      func(l *mail.Message) { l.Text = "" },
 		"a book":       func(l *mail.Message) { l.Text = strings.Repeat("x", 1<<20) },

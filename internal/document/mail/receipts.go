@@ -77,7 +77,7 @@ func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notificat
 		to = person.Person{Mail: to.PreviousMail, Language: to.Language}
 	}
 	switch {
-	case err == nil && (!found || to.Mail == ""):
+	case err == nil && (!found || to.Mail.IsZero()):
 		r.cfg.Logger.Debug("no receipt: the buyer gave no address, or it was erased", "order",
 			notification.Order.String())
 		return nil

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
@@ -104,7 +105,7 @@ func TestReceiptIsIdempotent(t *testing.T) {
 		must(t, s.receipts.Send(t.Context(), s.cause))
 	}
 	mails := s.server.Mails()
-	if len(mails) != 2 || mails[0].To[0] != anna.Mail {
+	if len(mails) != 2 || mails[0].To[0] != anna.Mail.String() {
 		t.Fatalf("%d mails", len(mails))
 	}
 	first := mails[0].Message(t).Header.Get("Message-ID")
@@ -211,7 +212,7 @@ func TestMailsHaveTheCurrentTickets(t *testing.T) {
 	}
 	must(t,
 		s.client.MailOrder(t.Context(), s.cause.Event, s.cause.Order, s.vault.MailHash("acme", anna.Mail)))
-	contact, err := s.vault.ChangeMail(t.Context(), s.client, s.cause.Event, s.cause.Order, "new@example.org")
+	contact, err := s.vault.ChangeMail(t.Context(), s.client, s.cause.Event, s.cause.Order, email.MustParse("new@example.org"))
 	must(t, err)
 	must(t, s.client.MailOrder(t.Context(), s.cause.Event, s.cause.Order, contact))
 	if again := attached(holdfast.NotificationPaid); again == "" || again == first {
@@ -314,13 +315,13 @@ func TestTicketsOfACancelledEventAreMarkedCancelled(t *testing.T) {
 func TestPreviousAddressGetsANoticeWithoutLink(t *testing.T) {
 	s := newShop(t, anna)
 	for range 2 { // a retry keeps the previous address
-		_, err := s.vault.ChangeMail(t.Context(), s.client, s.cause.Event, s.cause.Order, "new@example.org")
+		_, err := s.vault.ChangeMail(t.Context(), s.client, s.cause.Event, s.cause.Order, email.MustParse("new@example.org"))
 		must(t, err)
 	}
 	s.cause.Reason = holdfast.NotificationAddressChanged
 	must(t, s.receipts.Send(t.Context(), s.cause))
 	mails := s.server.Mails()
-	if len(mails) != 1 || mails[0].To[0] != anna.Mail || !strings.Contains(string(mails[0].Raw), "new email address") {
+	if len(mails) != 1 || mails[0].To[0] != anna.Mail.String() || !strings.Contains(string(mails[0].Raw), "new email address") {
 		t.Fatalf("%+v", mails)
 	}
 	for _, secret := range []string{"tickets.example/o/", "new@example.org", "Anna", "Stalls"} {

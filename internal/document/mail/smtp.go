@@ -9,21 +9,19 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/mail"
 	"os"
 	"strings"
 	"time"
 
 	gomail "github.com/wneessen/go-mail"
-	"golang.org/x/net/idna"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/document/mail/envelope"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/input/yamlfile"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
-	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 // Config is the configuration of the mail server. ReadConfig reads it from a file.
@@ -72,9 +70,8 @@ func ReadConfig(path string) (c Config, err error) {
 // SMTP sends messages through a mail server. It is safe for concurrent use, and opens a connection for each message.
 type SMTP struct {
 	client  *gomail.Client
-	from    *mail.Address
-	replyTo *mail.Address // nil means none
-	domain  string        // domain part of Message-IDs
+	from    envelope.Party
+	replyTo envelope.Party // zero means none
 	timeout time.Duration
 }
 
@@ -82,18 +79,11 @@ type SMTP struct {
 func NewSMTP(c Config) (*SMTP, error) {
 	s := &SMTP{timeout: cmp.Or(c.Timeout, timeoutDefault)}
 	var err error
-	if s.from, err = mail.ParseAddress(c.From); err != nil {
+	if s.from, err = envelope.ParseParty(c.From); err != nil {
 		return nil, badConfig("from", "must be an address like Tickets <tickets@example.org>")
 	}
-	if s.from.Address, err = asciiDomain(s.from.Address); err != nil {
-		return nil, badConfig("from", "the domain is invalid")
-	}
-	_, s.domain, _ = strings.Cut(s.from.Address, "@")
 	if c.ReplyTo != "" {
-		if s.replyTo, err = mail.ParseAddress(c.ReplyTo); err == nil {
-			s.replyTo.Address, err = asciiDomain(s.replyTo.Address)
-		}
-		if err != nil {
+		if s.replyTo, err = envelope.ParseParty(c.ReplyTo); err != nil {
 			return nil, badConfig("reply_to", "must be an email address")
 		}
 	}
@@ -104,23 +94,12 @@ func NewSMTP(c Config) (*SMTP, error) {
 	if strings.ContainsFunc(c.Helo, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return nil, badConfig("helo", "must be a host name like tickets.example.org")
 	}
-	options = append(options, gomail.WithHELO(cmp.Or(c.Helo, s.domain)))
+	options = append(options, gomail.WithHELO(cmp.Or(c.Helo, s.from.Address.Domain())))
 	if s.client, err = gomail.NewClient(c.Host, options...); err != nil {
 		return nil, badConfig("host", err.Error())
 	}
 	return s, nil
 }
-
-// asciiDomain returns an address with its domain in the form that every mail server accepts: müller.example becomes
-// xn--mller-kva.example.
-func asciiDomain(address string) (string, error) {
-	at := strings.LastIndexByte(address, '@') + 1
-	domain, err := idnaProfile.ToASCII(address[at:])
-	return address[:at] + domain, err
-}
-
-// idnaProfile converts domains to ASCII as browsers do.
-var idnaProfile = idna.New(idna.MapForLookup(), idna.Transitional(false), idna.StrictDomainName(false))
 
 func badConfig(field, message string) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Op: "mail config", Field: field, Message: message}
@@ -192,23 +171,14 @@ func (s *SMTP) Deliver(ctx context.Context, message Message) error {
 	if err := message.check(); err != nil {
 		return err
 	}
-	to, err := asciiDomain(message.To.Mail)
-	if err != nil {
-		return permanentError("domain", "the domain of the recipient's address is invalid")
-	}
-	m := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
-	m.FromMailAddress(&mail.Address{Name: cmp.Or(oneLine(message.FromName), s.from.Name), Address: s.from.Address})
-	m.AddToMailAddress(&mail.Address{Name: message.To.Name, Address: to})
-	if replyTo, ok := replyAddress(message.ReplyTo); ok {
-		m.ReplyToMailAddress(&mail.Address{Address: replyTo})
-	} else if s.replyTo != nil {
-		m.ReplyToMailAddress(s.replyTo)
-	}
+	from := envelope.Party{Name: cmp.Or(oneLine(message.FromName), s.from.Name), Address: s.from.Address}
+	to := envelope.Party{Name: message.To.Name, Address: message.To.Mail}
+	m := envelope.New(from, to, cmp.Or(envelope.Party{Address: message.ReplyTo}, s.replyTo))
 	m.Subject(message.Subject)
 	m.SetDate()
 	m.SetGenHeader("Auto-Submitted", "auto-generated") // RFC 3834: prevents automatic replies
 	if message.ID != "" {
-		m.SetMessageIDWithValue(message.ID + "@" + s.domain)
+		m.SetMessageIDWithValue(message.ID + "@" + s.from.Address.Domain())
 	} else {
 		m.SetMessageID()
 	}
@@ -230,7 +200,7 @@ func (s *SMTP) Deliver(ctx context.Context, message Message) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
-	err = s.client.DialAndSendWithContext(ctx, m)
+	err := s.client.DialAndSendWithContext(ctx, m)
 	if err == nil || m.IsDelivered() {
 		return nil // the server accepted it, even if the connection broke afterwards
 	}
@@ -289,14 +259,4 @@ func classifyError(err error) error {
 		return temporaryError("unreachable", "the mail server is unreachable")
 	}
 	return temporaryError("greeting", "the mail server refused the connection: check TLS, user name and password")
-}
-
-// replyAddress prepares an organizer's address for a header. A bad one is no reason to withhold the mail.
-func replyAddress(address string) (_ string, ok bool) {
-	p, err := person.Clean(person.Person{Mail: address})
-	if err != nil || p.Mail == "" {
-		return "", false
-	}
-	address, err = asciiDomain(p.Mail)
-	return address, err == nil
 }

@@ -70,7 +70,7 @@ func Order(o *holdfast.Order, buyer person.Person, holders map[holdfast.Transfer
 		Status:           ordersummary.Status(o),
 		Buyer:            o.Buyer.String(),
 		Name:             buyer.Name,
-		Mail:             buyer.Mail,
+		Mail:             buyer.Mail.String(),
 		Kind:             saleKindNames[o.SaleKind],
 		Cashier:          apikey.AuthorLabel(o.Cashier),
 		InvoiceDueMinor:  o.InvoiceDueMinor(),

@@ -50,7 +50,7 @@ func orderTickets(o *holdfast.Order, holders map[holdfast.TransferID]person.Pers
 			Refunded:   t.Refunded,
 			PassedOn:   !t.Holder.IsZero(),
 			HolderName: holders[t.Holder].Name,
-			HolderMail: holders[t.Holder].Mail,
+			HolderMail: holders[t.Holder].Mail.String(),
 			TaxBps:     t.TaxBps,
 			Amounts:    amounts(t.Amounts),
 		}

@@ -13,6 +13,7 @@ import (
 	"log/slog"
 	"net/http"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -50,9 +51,9 @@ type Config struct {
 	// Preview writes an event's page as buyers get it, with its picture at the given address.
 	Preview func(w http.ResponseWriter, r *http.Request, e view.Event, picture string) error
 
-	Explain    func(error) *apierror.Error              // maps an error to an HTTP status and message
-	LimitMails func(r *http.Request, mail string) error // rate-limits mailed sign-in codes
-	Draining   func() bool                              // reports whether the frontend is stopping
+	Explain    func(error) *apierror.Error                   // maps an error to an HTTP status and message
+	LimitMails func(r *http.Request, to email.Address) error // rate-limits mailed sign-in codes
+	Draining   func() bool                                   // reports whether the frontend is stopping
 }
 
 // Dashboard handles all requests below Path. It is safe for concurrent use, and has no goroutines of its own.

@@ -203,7 +203,7 @@ func TestAccessEnds(t *testing.T) {
 	s.ahead.Add(int64(2 * time.Hour))
 	stream.streamUntil("event: denied")
 	s.stranger().get(link).want(403, "too old")
-	s.stranger().get(s.link("", 3*time.Hour)).want(403)
+	s.stranger().get(s.link("nobody@example.org", 3*time.Hour)).want(403)
 	owner.get(gala).want(200)
 	s.ahead.Add(int64(11 * time.Hour))
 	owner.get(gala).want(401)

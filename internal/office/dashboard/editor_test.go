@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -235,7 +236,7 @@ func TestInvitedAddresses(t *testing.T) {
 		t.Helper()
 		spec := b.named("hamlet").Spec
 		for _, address := range addresses {
-			if !slices.Contains(spec.Phases[0].Addresses, eventspec.AddressCodeOf(address)) {
+			if !slices.Contains(spec.Phases[0].Addresses, email.MustParse(address).AccessCode()) {
 				t.Errorf("%s is not invited", address)
 			}
 		}

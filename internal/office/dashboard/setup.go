@@ -1,14 +1,12 @@
 package dashboard
 
 import (
-	"strings"
-
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
-	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 // This file has the page on which the first owner of a new shop names the organization.
@@ -32,10 +30,10 @@ func (d *Dashboard) setUp(req *request) error {
 		return req.signInFailed(err)
 	}
 	form := setupForm{Organization: req.PostFormValue("organization"), Mail: req.PostFormValue("mail")}
-	to, err := person.Clean(person.Person{Mail: form.Mail})
+	to, err := email.Parse(form.Mail)
 	owner := holdfast.User{
 		Organization: eventform.ShortName(form.Organization),
-		Mail:         strings.ToLower(to.Mail),
+		Mail:         to.String(),
 		Role:         holdfast.RoleOwner,
 	}
 	if err == nil && owner.Organization == "" {
@@ -52,5 +50,5 @@ func (d *Dashboard) setUp(req *request) error {
 	// Ignore the error: the owner can enter the name again under Organization.
 	_, _ = organizer.UpdateProfile.Call(ctx, d.As([]holdfast.User{owner}, ""),
 		organizer.ProfileUpdate{Name: &form.Organization})
-	return req.startSession(d.Staff.NewSession(ctx, owner.Mail))
+	return req.startSession(d.Staff.NewSession(ctx, to))
 }

@@ -4,9 +4,9 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
-	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 // signInForm is the template data for the sign-in page. Users sign in with a mailed code, through an external sign-in
@@ -32,12 +32,12 @@ func (req *request) signInFailed(err error) error {
 
 func (d *Dashboard) mailCode(req *request) error {
 	var sent staff.MailResponse
-	to, err := person.Clean(person.Person{Mail: req.PostFormValue("mail")})
+	to, err := email.Parse(req.PostFormValue("mail"))
 	if err == nil {
-		err = d.LimitMails(req.Request, to.Mail)
+		err = d.LimitMails(req.Request, to)
 	}
 	if err == nil {
-		sent, err = d.Staff.BeginMail(req.Context(), &staff.MailRequest{Mail: to.Mail})
+		sent, err = d.Staff.BeginMail(req.Context(), &staff.MailRequest{Mail: to.String()})
 	}
 	if err != nil {
 		return req.signInFailed(err)
@@ -57,11 +57,11 @@ func (d *Dashboard) checkLink(req *request) error {
 var errUnverified = apierror.New(http.StatusForbidden, "mail_unverified",
 	"the sign-in provider has not verified your mail address")
 
-// SignIn completes a sign-in through the external sign-in provider. mail is the user's address, or empty if the
+// SignIn completes a sign-in through the external sign-in provider. mail is the user's address, or zero if the
 // provider has not verified it.
-func (d *Dashboard) SignIn(w http.ResponseWriter, r *http.Request, mail string) {
+func (d *Dashboard) SignIn(w http.ResponseWriter, r *http.Request, mail email.Address) {
 	d.handler(route{handler: func(req *request) error {
-		if mail == "" {
+		if mail.IsZero() {
 			return req.signInFailed(errUnverified)
 		}
 		return req.startSession(d.Staff.NewSession(req.Context(), mail))

@@ -20,6 +20,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -68,7 +69,7 @@ func (r *record) Write(b []byte) (int, error) {
 }
 
 func (r *record) Deliver(_ context.Context, m mail.Message) error {
-	_, err := r.Write([]byte(m.To.Mail + ": " + m.Text))
+	_, err := r.Write([]byte(m.To.Mail.String() + ": " + m.Text))
 	return err
 }
 
@@ -135,7 +136,7 @@ func (s *site) must(err error) {
 func (s *site) sell(seats ...holdfast.SeatIndex) holdfast.OrderID {
 	s.Helper()
 	ctx := s.Context()
-	buyer := person.Person{Name: "Jürgen Großmann", Mail: "juergen@example.org"}
+	buyer := person.Person{Name: "Jürgen Großmann", Mail: email.MustParse("juergen@example.org")}
 	h, err := s.client.Hold(ctx, client.HoldRequest{Event: s.event, Buyer: holdfast.BuyerID{1, byte(seats[0])},
 		Selections: []client.Selection{client.SeatIndexes(seats)}})
 	s.must(err)

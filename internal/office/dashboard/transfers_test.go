@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -14,7 +15,7 @@ func TestSupportSeesWhoHoldsATicketAndRecallsIt(t *testing.T) {
 	id := s.sell(0, 1)
 	transfer := client.NewTransferID(s.event.ID)
 	friend, err := s.vault.Encrypt(t.Context(), s.event.ID, transfer.Hold(),
-		person.Person{Name: "Bob Baum", Mail: "bob@example.org"})
+		person.Person{Name: "Bob Baum", Mail: email.MustParse("bob@example.org")})
 	s.must(err)
 	_, err = s.client.OfferTicket(t.Context(), client.OfferRequest{Transfer: transfer, Person: friend,
 		TicketRequest: client.TicketRequest{Event: s.event, Ticket: holdfast.TicketID{Order: id, Number: 2}}})

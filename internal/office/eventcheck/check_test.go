@@ -211,7 +211,7 @@ func TestOrganizerIsToldADayAndAnHourBefore(t *testing.T) {
 		}
 		now = now.Add(2 * time.Hour)
 	}
-	if len(sent) == 0 || sent[0].To.Mail != "box@example.org" ||
+	if len(sent) == 0 || sent[0].To.Mail.String() != "box@example.org" ||
 		!strings.Contains(sent[0].Text, "Gala opens at 2027-03-01 10:00 CET") ||
 		sent[0].ID == sent[1].ID {
 		t.Errorf("the mails: %d", len(sent))

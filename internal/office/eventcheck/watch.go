@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
@@ -152,7 +153,8 @@ func (w *Watcher) alert(ctx context.Context, e *view.Event, o opening, key strin
 	if contact.Mail == "" || w.Sender == nil {
 		return true
 	}
-	message, err := letter.To(person.Person{Name: contact.Name, Mail: contact.Mail})
+	address, _ := email.Parse(contact.Mail) // Deliver refuses the zero address, which is logged below
+	message, err := letter.To(person.Person{Name: contact.Name, Mail: address})
 	message.ID = key
 	if err == nil {
 		err = w.Sender.Deliver(ctx, message)

@@ -3,12 +3,11 @@ package eventform
 import (
 	"fmt"
 	"maps"
-	netmail "net/mail"
 	"slices"
 	"strings"
 	"unicode"
 
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/client/email"
 )
 
 // This file edits the mail addresses that may buy in a phase. The event has only their hashes, so the form cannot show
@@ -40,14 +39,14 @@ func editPhases(f *Form, file object) {
 			list[fmt.Sprint(hash)] = true
 		}
 		for _, address := range f.addresses(prefix + uninviteKey) {
-			hash := eventspec.AddressCodeOf(address).String()
+			hash := address.AccessCode().String()
 			if _, known := list[hash]; !known {
-				f.Fail(prefix+uninviteKey, address+" is not on the list")
+				f.Fail(prefix+uninviteKey, address.String()+" is not on the list")
 			}
 			list[hash] = false
 		}
 		for _, address := range f.addresses(prefix + inviteKey) {
-			list[eventspec.AddressCodeOf(address).String()] = true
+			list[address.AccessCode().String()] = true
 		}
 		maps.DeleteFunc(list, func(_ string, stays bool) bool { return !stays })
 		f.written[at+".audience"] = prefix + inviteKey
@@ -64,13 +63,13 @@ func editPhases(f *Form, file object) {
 }
 
 // addresses returns the mail addresses of an input.
-func (f *Form) addresses(input string) (all []string) {
+func (f *Form) addresses(input string) (all []email.Address) {
 	apart := func(r rune) bool { return unicode.IsSpace(r) || r == ',' || r == ';' }
 	for text := range strings.FieldsFuncSeq(f.typed[input], apart) {
-		if address, err := netmail.ParseAddress(text); err != nil {
+		if address, err := email.Parse(strings.Trim(text, "<>")); err != nil {
 			f.Fail(input, fmt.Sprintf("%q is not a mail address", text))
 		} else {
-			all = append(all, address.Address)
+			all = append(all, address)
 		}
 	}
 	return all

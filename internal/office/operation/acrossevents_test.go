@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -166,7 +167,7 @@ func TestErasureTakesAnOrderOutOfTheIndexOfAddresses(t *testing.T) {
 	event := s.finish("gala")
 	s.must(admin.Of(s.client).OffloadEvent(t.Context(), event))
 	for _, want := range []int{1, 0} {
-		events, err := s.vault.EventsOf(t.Context(), s.client, "meier@example.org", query.EventsRequest{})
+		events, err := s.vault.EventsOf(t.Context(), s.client, email.MustParse("meier@example.org"), query.EventsRequest{})
 		s.must(err)
 		order, err := s.client.GetOrder(t.Context(), event, id)
 		s.must(err)

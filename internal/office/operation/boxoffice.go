@@ -225,7 +225,10 @@ func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *hold
 	sale := client.SellRequest{Event: c.Event.EventRef, Hold: h.ID, SaleKind: by,
 		Payment: strings.TrimSpace(in.Reference), InvoiceOpen: by == holdfast.SoldByInvoice && !in.Paid,
 		WithoutFees: in.WithoutFees}
-	customer := person.Person{Name: strings.TrimSpace(in.Name), Mail: strings.TrimSpace(in.Mail)}
+	customer := person.Person{Name: strings.TrimSpace(in.Name)}
+	if customer.Mail, err = optionalAddress(in.Mail); err != nil {
+		return err
+	}
 	if in.Billing != nil {
 		if customer.Billing, err = person.CleanBilling(person.Billing(*in.Billing)); err != nil {
 			return err
@@ -249,7 +252,7 @@ func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *hold
 	if customer != (person.Person{}) && c.Vault == nil {
 		return notSold("master-keys-file", "names, addresses and answers need the master keys")
 	}
-	if customer.Mail != "" {
+	if !customer.Mail.IsZero() {
 		if customer, err = person.Clean(customer); err != nil {
 			return err
 		}

@@ -3,7 +3,6 @@ package operation
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -32,7 +31,12 @@ func init() {
 		return list, err
 	})
 	handleOrganization(organizer.RevokeInvitation, func(c *Call, in *organizer.UserRef) (organizer.None, error) {
-		user := holdfast.User{Organization: c.User.Organization, Mail: strings.ToLower(in.Mail)}
+		all, err := conn.AskDirectory(c, c.Client, query.Invitations, query.UsersRequest{Organization: c.User.Organization})
+		if err != nil {
+			return organizer.None{}, err
+		}
+		isStored := slices.ContainsFunc(all, func(i organization.Invitation) bool { return i.User.Mail == in.Mail })
+		user := holdfast.User{Organization: c.User.Organization, Mail: addressToRemove(in.Mail, isStored)}
 		return organizer.None{}, conn.Of(c.Client).SubmitToDirectory(c, &command.PutInvitation{User: user})
 	})
 }
@@ -56,7 +60,7 @@ func invite(c *Call, in *organizer.InvitationRequest) (out organizer.Invitation,
 	var m mistakes
 	user := holdfast.User{
 		Organization: c.User.Organization,
-		Mail:         strings.ToLower(m.mail("mail", in.Mail)),
+		Mail:         m.mail("mail", in.Mail),
 		Role:         in.Role,
 	}
 	if !organization.IsPerson(user.Mail) {

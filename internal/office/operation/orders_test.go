@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -82,7 +83,7 @@ func newDesk(t *testing.T) (d desk, orders []holdfast.OrderID, other view.Event)
 	d = desk{Finder: ordersearch.Finder{Event: &e, Client: c, Vault: vault}, StaffClient: c}
 	must(0, accesscode.PutHashes(ctx, c, event, eventspec.CodeScope{}, code))
 	meal, _ := person.NewAnswers([]person.Answer{{Question: "meal", Seat: 0, Value: "fish"}})
-	for i, p := range []person.Person{{Name: "Jürgen Großmann", Mail: "jg@exmaple.org", Answers: meal}, {Name: "Zoë O’Neill", Mail: "zoe@example.org"}} {
+	for i, p := range []person.Person{{Name: "Jürgen Großmann", Mail: email.MustParse("jg@exmaple.org"), Answers: meal}, {Name: "Zoë O’Neill", Mail: email.MustParse("zoe@example.org")}} {
 		buyer := holdfast.BuyerID{byte(1 + i)}
 		h := must(c.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer, Code: code,
 			Selections: []client.Selection{client.SeatIndexes{holdfast.SeatIndex(i)}}}))
@@ -189,7 +190,7 @@ func TestChangesKeepTheRest(t *testing.T) {
 		}
 	}
 	// First change the address the way a buyer does on the order page.
-	must(d.Vault.ChangeMail(ctx, d.StaffClient, d.Event.EventRef, orders[0], "jg@example.com"))
+	must(d.Vault.ChangeMail(ctx, d.StaffClient, d.Event.EventRef, orders[0], email.MustParse("jg@example.com")))
 
 	// Changing the buyer's details can add an encryption key, and an order can have only a few. Repeating the same
 	// change must not use them up.
@@ -205,7 +206,7 @@ func TestChangesKeepTheRest(t *testing.T) {
 	if o.TicketVersion != 1 {
 		t.Errorf("the ticketVersion is %d after one change of the address", o.TicketVersion)
 	}
-	finds(t, d, orders[:1], d.Vault.MailHash(d.Event.Spec.Organization, "jg@example.org"))
+	finds(t, d, orders[:1], d.Vault.MailHash(d.Event.Spec.Organization, email.MustParse("jg@example.org")))
 }
 
 func TestOnlyANewAddressRevokesTickets(t *testing.T) {
@@ -223,7 +224,7 @@ func TestOnlyANewAddressRevokesTickets(t *testing.T) {
 		d.Event = &e
 		h := must(c.Hold(ctx, client.HoldRequest{Event: e.EventRef, Buyer: holdfast.BuyerID{1},
 			Selections: []client.Selection{client.SeatIndexes{0}}}))
-		buyer := person.Person{Mail: "a@example.org", Language: "de"}
+		buyer := person.Person{Mail: email.MustParse("a@example.org"), Language: "de"}
 		must(0, person.StoreOf(c).PutPerson(ctx, e.EventRef, h.ID, must(d.Vault.Encrypt(ctx, e.ID, h.ID, buyer))))
 		// Simulate an order whose email hash was computed with a master key that has since been removed.
 		id := must(c.Sell(ctx, client.SellRequest{Event: e.EventRef, Hold: h.ID, SaleKind: holdfast.SoldByInvoice,

@@ -8,6 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -20,7 +21,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/budget"
-	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 // This file has the operations on an organization's profile and translations.
@@ -90,11 +90,11 @@ func (m *mistakes) address(field, typed string) string {
 }
 
 func (m *mistakes) mail(field, typed string) string {
-	p, err := person.Clean(person.Person{Mail: strings.TrimSpace(typed)})
-	if err != nil || p.Mail == "" {
+	address, err := email.Parse(typed)
+	if err != nil {
 		m.add(field, "enter an address like anna@example.org")
 	}
-	return p.Mail
+	return address.String()
 }
 
 func (c *Call) profile() (organization.Public, error) {

@@ -115,10 +115,10 @@ func (s *orderSearch) scopeBefore(id holdfast.EventID) query.EventsRequest {
 
 func (s *orderSearch) eventsWithKeys(ctx context.Context, opts ...conn.ReadOption) ([]query.EventWithOrders, error) {
 	switch {
-	case s.keys.IsAddress && s.Vault == nil:
+	case !s.keys.Address.IsZero() && s.Vault == nil:
 		return nil, nil
-	case s.keys.IsAddress:
-		return s.Vault.EventsOf(ctx, s.DataClient, strings.TrimSpace(s.in.Query), s.scope, opts...)
+	case !s.keys.Address.IsZero():
+		return s.Vault.EventsOf(ctx, s.DataClient, s.keys.Address, s.scope, opts...)
 	}
 	request := func(before holdfast.EventID) query.NamedOrderRequest {
 		return query.NamedOrderRequest{EventsRequest: s.scopeBefore(before), Code: s.keys.Code, Order: s.keys.Order}
@@ -161,7 +161,7 @@ func (s *orderSearch) run(ctx context.Context, events []query.EventWithOrders,
 	lookUp bool) (out organizer.FoundOrders, _ error) {
 	var found ranking
 	deadline, _ := ctx.Deadline()
-	seeksSimilarAddress := s.keys.IsAddress && !lookUp && s.in.Cursor == ""
+	seeksSimilarAddress := !s.keys.Address.IsZero() && !lookUp && s.in.Cursor == ""
 	spent := 0
 	for i, next := range events {
 		cost := eventCost

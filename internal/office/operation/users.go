@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
@@ -26,10 +27,16 @@ func init() {
 	})
 	handle(organizer.PutUser, putUser)
 	handle(organizer.RemoveUser, func(c *Call, in *organizer.UserRef) (organizer.None, error) {
-		if err := c.keepAnOwner(holdfast.User{Mail: strings.ToLower(in.Mail)}); err != nil {
+		users, err := c.users()
+		if err != nil {
 			return organizer.None{}, err
 		}
-		return organizer.None{}, c.removeUser(c.User.Organization, strings.ToLower(in.Mail))
+		isStored := slices.ContainsFunc(users, func(u holdfast.User) bool { return u.Mail == in.Mail })
+		address := addressToRemove(in.Mail, isStored)
+		if err := c.keepAnOwner(holdfast.User{Mail: address}); err != nil {
+			return organizer.None{}, err
+		}
+		return organizer.None{}, c.removeUser(c.User.Organization, address)
 	})
 	handle(organizer.CreateAPIKey, createAPIKey)
 	handle(organizer.ListAPIKeys, func(c *Call, in *organizer.ListRequest) (organizer.APIKeyList, error) {
@@ -49,11 +56,14 @@ func init() {
 }
 
 func putUser(c *Call, in *organizer.UserRequest) (out organizer.UserChange, _ error) {
-	u := holdfast.User{Organization: c.User.Organization, Mail: strings.ToLower(in.Mail), Role: in.Role}
-	out.User = u
-	if apikey.Is(u.Mail) {
+	address, err := email.Parse(in.Mail)
+	if apikey.Is(in.Mail) || apikey.Is(address.String()) { // that of a key with a long name does not parse
 		return out, apierror.Invalid("mail", "this is an API key: revoke it, and create another")
+	} else if err != nil {
+		return out, err
 	}
+	u := holdfast.User{Organization: c.User.Organization, Mail: address.String(), Role: in.Role}
+	out.User = u
 	if u.Role == holdfast.NoRole {
 		return out, apierror.Invalid("role", "it is missing; nothing was changed")
 	}
@@ -78,6 +88,16 @@ func putUser(c *Call, in *organizer.UserRequest) (out organizer.UserChange, _ er
 	invitation, err := invite(c, &organizer.InvitationRequest{Mail: u.Mail, Role: u.Role})
 	out.Invitation = &invitation
 	return out, err
+}
+
+// addressToRemove returns the address of the user or the invitation that a text names. isStored says that the directory
+// has exactly this text. It then counts as it is, so that an address that was stored under other rules can be removed.
+func addressToRemove(typed string, isStored bool) string {
+	address, err := email.Parse(typed)
+	if isStored || err != nil {
+		return typed
+	}
+	return address.String()
 }
 
 // removeUser removes a person or a key. Each node refuses the user's calls as soon as its replica of the directory has the

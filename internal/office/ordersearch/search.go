@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -121,9 +122,9 @@ func (f Finder) Find(ctx context.Context, text string) iter.Seq2[report.Order, e
 
 // Keys are the parts of a search text for which the shards have an index. The zero value has none.
 type Keys struct {
-	Code      holdfast.OrderCode
-	Order     holdfast.OrderID
-	IsAddress bool
+	Code    holdfast.OrderCode
+	Order   holdfast.OrderID
+	Address email.Address
 	// NamesOrder is true for an id or a ticket code. Unlike a short code, such a text cannot be a name as well.
 	NamesOrder bool
 }
@@ -139,8 +140,8 @@ func KeysOf(text string) (keys Keys) {
 	if code, isTicket := ticketcode.Parse(text); isTicket {
 		return Keys{Code: code.Ticket.Order, NamesOrder: true}
 	}
-	if _, err := person.Clean(person.Person{Mail: text}); err == nil {
-		return Keys{IsAddress: true}
+	if address, err := email.Parse(text); err == nil {
+		return Keys{Address: address}
 	}
 	if code, err := holdfast.ParseOrderCode(TrimTicketNumber(text)); err == nil {
 		keys.Code = code
@@ -178,13 +179,11 @@ func (f Finder) findNamed(ctx context.Context, text string, yield func(Match, er
 // hash, first those of the buyer, and then those with a ticket that the address holds. It passes them to yield, and
 // reports whether the address has any.
 func (f Finder) findByAddress(ctx context.Context, text string, yield func(Match, error) bool) (found bool) {
-	if f.Vault == nil {
+	address, err := email.Parse(text)
+	if err != nil || f.Vault == nil {
 		return false
 	}
-	contact := f.Vault.MailHash(f.Event.Spec.Organization, text)
-	if contact == (holdfast.MailHash{}) {
-		return false
-	}
+	contact := f.Vault.MailHash(f.Event.Spec.Organization, address)
 	skipping := !f.isFirstPage()
 	isOfEarlierPage := func(id holdfast.OrderID) bool {
 		wasSkipping := skipping

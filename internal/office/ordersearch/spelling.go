@@ -72,11 +72,11 @@ func isNoLetter(r rune) bool { return !unicode.IsLetter(r) }
 
 // likenessOf returns how well the worst of the words fits a person.
 func likenessOf(words []nameWord, p *person.Person) likeness {
-	if len(words) == 0 || p.Name == "" && p.Mail == "" {
+	if len(words) == 0 || p.Name == "" && p.Mail.IsZero() {
 		return unlike
 	}
 	name := foldForSearch(p.Name)
-	mail := foldForSearch(p.Mail)
+	mail := foldForSearch(p.Mail.String())
 	text := name + " " + mail + " " + spellOut(p.Name)
 	result := same
 	for _, w := range words {

@@ -104,7 +104,7 @@ func (o *Order) row(e *view.Event, sold, left holdfast.Amounts, middle ...any) [
 		phase = e.Spec.Phases[view.PhaseOf(&e.Spec, ms)].Name
 	}
 	row := append(make([]any, 0, 32), o.ID.String(), o.Code.String(), timezone.In(ms, e.Spec.TimeZone.Name),
-		o.Person.Name, o.Person.Mail)
+		o.Person.Name, o.Person.Mail.String())
 	row = append(append(row, middle...), phase, o.SaleKind.String(), o.Payment, string(e.Spec.Currency))
 	return appendMoney(row, e, sold.PriceMinor, sold.DiscountMinor, sold.FeesMinor, sold.TaxMinor,
 		sold.TaxIncludedMinor, sold.Total(), left.Total(), left.FeesMinor, left.Tax())
@@ -235,7 +235,7 @@ func (o *Order) holderCells(t holdfast.Ticket) []any {
 	if t.Holder.IsZero() {
 		who = "buyer"
 	}
-	return []any{who, o.HolderOf(t).Name, o.HolderOf(t).Mail}
+	return []any{who, o.HolderOf(t).Name, o.HolderOf(t).Mail.String()}
 }
 
 // AnswerColumn returns the name of the column with the answers to a question of the checkout.

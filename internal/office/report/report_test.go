@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -96,7 +97,7 @@ func (s *theatre) beginPayment(h client.HoldRef, how holdfast.CaptureMethod) hol
 }
 
 func (s *theatre) buy(h client.HoldRef, name string, answers ...person.Answer) holdfast.OrderID {
-	p := person.Person{Name: name, Mail: fmt.Sprint("b", s.buyers, "@example.org")}
+	p := person.Person{Name: name, Mail: email.MustParse(fmt.Sprint("b", s.buyers, "@example.org"))}
 	p.Answers, _ = person.NewAnswers(answers)
 	must(0,
 		person.StoreOf(s.client).PutPerson(s.Context(), s.event, h.Hold, must(s.vault.Encrypt(s.Context(), s.event.ID, h.Hold, p))))

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/oauth2"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -136,8 +137,12 @@ func (s *Service) FinishDevice(ctx context.Context, req *DeviceRequest) (Session
 		Mail     string `json:"email"`
 		Verified bool   `json:"email_verified"`
 	}
-	if err := id.Claims(&claims); err != nil || claims.Mail == "" || !claims.Verified {
+	if err := id.Claims(&claims); err != nil || !claims.Verified {
 		return Session{}, errMailUnverified
 	}
-	return s.NewSession(ctx, claims.Mail)
+	address, err := email.ParseVerified(claims.Mail)
+	if err != nil {
+		return Session{}, errMailUnverified
+	}
+	return s.NewSession(ctx, address)
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 	"golang.org/x/oauth2"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -184,6 +185,37 @@ func TestDeviceFlowRefusals(t *testing.T) {
 	}
 }
 
+// strings.ToLower turns each of these into the address of a user, but the provider has verified another mailbox.
+func TestLookalikeOfAnAddressHasNoRole(t *testing.T) {
+	t.Parallel()
+	p := newProvider(t, inHeader)
+	p.confirmed.Store(true)
+	s := p.service(t)
+	kim := holdfast.User{Organization: "acme", Mail: "kim@mail.example", Role: holdfast.RoleOwner}
+	if err := conn.Of(s.Client).SubmitToDirectory(t.Context(), &command.PutUser{User: kim}); err != nil {
+		t.Fatal(err)
+	}
+	for _, address := range []string{"kim@ma\u0130l.example", "\u212aim@mail.example"} { // a dotted I, the Kelvin sign
+		p.claims = map[string]any{"email": address, "email_verified": true}
+		d, err := s.BeginDevice(t.Context(), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		session, err := s.FinishDevice(t.Context(), &DeviceRequest{d.Device})
+		if refused, ok := errors.AsType[*apierror.Error](err); !ok || refused.Code != "mail_unverified" {
+			t.Errorf("%+q has the roles %v and the error %v, want mail_unverified", address, session.Roles, err)
+		}
+	}
+}
+
+// A query for the empty address matches all users.
+func TestZeroAddressHasNoRole(t *testing.T) {
+	session, err := newProvider(t, inHeader).service(t).NewSession(t.Context(), email.Address{})
+	if err == nil {
+		t.Errorf("got a session with the roles %v, want an error", session.Roles)
+	}
+}
+
 // A site that offers only one way to sign in names that way when it is asked for the other.
 func TestOtherWayToSignInIsNamed(t *testing.T) {
 	s := newProvider(t, inHeader).service(t)
@@ -191,7 +223,7 @@ func TestOtherWayToSignInIsNamed(t *testing.T) {
 		t.Errorf("without a mail server: %v", err)
 	}
 	s.Provider = nil
-	s.Mail = func(context.Context, string, string) error { return nil }
+	s.Mail = func(context.Context, email.Address, string) error { return nil }
 	if _, err := s.BeginDevice(t.Context(), nil); !errors.Is(err, errOnlyMail) {
 		t.Errorf("without a provider: %v", err)
 	}

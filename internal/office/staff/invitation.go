@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -21,9 +22,9 @@ import (
 const purposeInvitation = "staff invitation"
 
 // InvitationLink returns the token of the link in an invitation's mail. expires is that of the invitation.
-func (s *Service) InvitationLink(name, mail string, expires time.Time) (string, error) {
+func (s *Service) InvitationLink(name string, mail email.Address, expires time.Time) (string, error) {
 	return s.sign(purposeInvitation, identity.StaffTokenLife,
-		signedState{Mail: mail, Organization: name, InvitedUntilMs: expires.UnixMilli()})
+		signedState{Mail: mail.String(), Organization: name, InvitedUntilMs: expires.UnixMilli()})
 }
 
 var (

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
@@ -33,14 +34,17 @@ func (s *Service) BeginMail(ctx context.Context, req *MailRequest) (MailResponse
 	case s.Mail == nil:
 		return MailResponse{}, errNotConfigured
 	}
-	mail := strings.ToLower(strings.TrimSpace(req.Mail))
-	roles, err := conn.AskDirectory(ctx, s.Client, query.Users, query.UsersRequest{Mail: mail})
+	mail, err := email.Parse(req.Mail)
+	if err != nil {
+		return MailResponse{}, err
+	}
+	roles, err := conn.AskDirectory(ctx, s.Client, query.Users, query.UsersRequest{Mail: mail.String()})
 	if err != nil {
 		return MailResponse{}, err
 	}
 	code := rand.Text()[:10] // 10 base32 characters are 50 bits, too many to guess before the code expires
 	code = code[:5] + "-" + code[5:]
-	known, err := s.mayEnter(ctx, mail, len(roles))
+	known, err := s.mayEnter(ctx, mail.String(), len(roles))
 	if err != nil {
 		return MailResponse{}, err
 	}

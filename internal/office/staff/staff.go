@@ -18,13 +18,13 @@ import (
 	"errors"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -47,7 +47,7 @@ type Config struct {
 	// Provider returns the OpenID Connect provider at which staff can sign in.
 	Provider func() (*oauth2.Config, *oidc.IDTokenVerifier, error)
 	// Mail sends a sign-in code.
-	Mail func(ctx context.Context, to, code string) error
+	Mail func(ctx context.Context, to email.Address, code string) error
 	Now  func() time.Time
 }
 
@@ -150,16 +150,16 @@ var errNoRole = apierror.New(http.StatusForbidden, "no_role",
 	"this address works for no organization here; ask an owner to add it")
 
 // NewSession returns a session for a person whose mail address is verified.
-func (s *Service) NewSession(ctx context.Context, mail string) (Session, error) {
+func (s *Service) NewSession(ctx context.Context, mail email.Address) (Session, error) {
 	return s.finishSignIn(ctx, s.beginSignIn(mail))
 }
 
 // beginSignIn returns the state of a new sign-in, for a link or a code that lives no longer than identity.StaffTokenLife.
-func (s *Service) beginSignIn(mail string) signedState {
+func (s *Service) beginSignIn(mail email.Address) signedState {
 	var id [16]byte
 	_, _ = rand.Read(id[:]) // crypto/rand does not fail
 	last := s.Now().Add(organization.SignInLifeMs * time.Millisecond)
-	return signedState{Mail: strings.ToLower(mail), SignIn: id[:], LastMs: last.UnixMilli()}
+	return signedState{Mail: mail.String(), SignIn: id[:], LastMs: last.UnixMilli()}
 }
 
 var errSignedOut = apierror.New(http.StatusForbidden, "sign_in_failed",
@@ -286,7 +286,7 @@ func (s *Service) noteKeyUse(ctx context.Context, key holdfast.User) {
 
 // Link returns a sign-in token for a mail address, to be passed to FinishLink. lifetime is how long the token is valid,
 // at most identity.StaffTokenLife. Link uses only Identity, AddMAC and Now from the Config.
-func (s *Service) Link(mail string, lifetime time.Duration) (string, error) {
+func (s *Service) Link(mail email.Address, lifetime time.Duration) (string, error) {
 	return s.sign(purposeLink, min(lifetime, identity.StaffTokenLife), s.beginSignIn(mail))
 }
 

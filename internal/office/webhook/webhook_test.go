@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	organizerapi "github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -132,7 +133,7 @@ func newShop(t *testing.T) *shop {
 		Reason: holdfast.NotificationPaid,
 	}
 	s.people[hold.ID], err = s.vault.Encrypt(ctx, event.ID, hold.ID, person.Person{
-		Mail: "anna@example.org",
+		Mail: email.MustParse("anna@example.org"),
 		Name: "Anna",
 	})
 	if err != nil {

@@ -75,7 +75,7 @@ func (c *PutUser) Validate() error {
 	switch {
 	case !ok || local == "" || domain == "" || strings.ContainsAny(u.Mail, " <>\""):
 		return malformed("mail", "%q is not a mail address", u.Mail)
-	case u.Mail != strings.ToLower(u.Mail):
+	case strings.ContainsAny(u.Mail, "ABCDEFGHIJKLMNOPQRSTUVWXYZ"): // not by Unicode's tables, which change with Go
 		return malformed("mail", "%q has capital letters", u.Mail)
 	}
 	return inRange("role", u.Role, holdfast.NoRole, holdfast.RoleAuditor)

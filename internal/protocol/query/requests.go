@@ -198,7 +198,7 @@ type FeedPage struct {
 // CodeRequest names an access code.
 type CodeRequest struct{ Code holdfast.AccessCode }
 
-// InvitedRequest asks whether a phase, numbered from 0, lists a mail address. Address is its eventspec.AddressCodeOf.
+// InvitedRequest asks whether a phase, numbered from 0, lists an email address. Address is its AccessCode.
 type InvitedRequest struct {
 	Phase   uint8
 	Address holdfast.AccessCode

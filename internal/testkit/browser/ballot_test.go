@@ -46,7 +46,7 @@ func (s *ballotShop) openMail(v *tab, pattern string) {
 	link := regexp.MustCompile(pattern)
 	for end := time.Now().Add(*stepTimeout); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		for _, mail := range s.Mailbox.Messages() {
-			if mail.To.Mail == s.addresses[v] && link.MatchString(mail.Text) {
+			if mail.To.Mail.String() == s.addresses[v] && link.MatchString(mail.Text) {
 				v.open(link.FindString(mail.Text))
 				return
 			}

@@ -22,6 +22,7 @@ import (
 	"rsc.io/qr"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
@@ -87,11 +88,11 @@ func (v *venue) sell(name string, seats ...holdfast.SeatIndex) (holdfast.Order, 
 	h, err := v.client.Hold(ctx, client.HoldRequest{Event: v.event, Buyer: holdfast.BuyerOf(name),
 		Selections: []client.Selection{client.SeatIndexes(seats)}})
 	must(v, err)
-	blob, err := v.vault.Encrypt(ctx, v.event.ID, h.ID, person.Person{Name: name, Mail: "buyer@example.org"})
+	blob, err := v.vault.Encrypt(ctx, v.event.ID, h.ID, person.Person{Name: name, Mail: email.MustParse("buyer@example.org")})
 	must(v, err)
 	must(v, person.StoreOf(v.client).PutPerson(ctx, v.event, h.ID, blob))
 	_, err = v.client.Sell(ctx, client.SellRequest{Event: v.event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice,
-		Amount: h.Amount, MailHash: v.vault.MailHash("acme", "buyer@example.org")})
+		Amount: h.Amount, MailHash: v.vault.MailHash("acme", email.MustParse("buyer@example.org"))})
 	must(v, err)
 	return v.read(h.ID.Order())
 }
@@ -115,7 +116,7 @@ func (v *venue) passOn(order holdfast.OrderID, number holdfast.TicketNumber, fri
 	must(v, err)
 	blob, err := v.vault.Encrypt(ctx, v.event.ID, transfer.Hold(), person.Person{
 		Name: friend,
-		Mail: "friend@example.org",
+		Mail: email.MustParse("friend@example.org"),
 	})
 	must(v, err)
 	must(v, v.client.AcceptTicket(ctx, client.AcceptRequest{

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
@@ -31,7 +32,7 @@ func venueOf(t *testing.T, s *frontendtest.Shop) *venue {
 
 func (v *venue) signIn(browser *tab, mail string) {
 	signer := staff.Service{Config: staff.Config{AddMAC: v.secrets.AddMAC, Now: v.now}}
-	link, err := signer.Link(mail, time.Hour)
+	link, err := signer.Link(email.MustParse(mail), time.Hour)
 	must(v, err)
 	browser.open("/dashboard/signin/" + link)
 }

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -55,12 +56,13 @@ func randomPerson(random *rand.Rand) person.Person {
 	first := pick(random, firstNames)
 	last := pick(random, lastNames)
 	return person.Person{Name: first + " " + last,
-		Mail: fmt.Sprintf("%s.%s%d@example.org", slug(first), slug(last), random.IntN(100))}
+		Mail: email.MustParse(fmt.Sprintf("%s.%s%d@example.org", slug(first), slug(last), random.IntN(100)))}
 }
 
 func regulars() (all []person.Person) {
 	for _, name := range regularNames {
-		all = append(all, person.Person{Name: name, Mail: strings.ReplaceAll(slug(name), "-", ".") + "@example.net"})
+		address := email.MustParse(strings.ReplaceAll(slug(name), "-", ".") + "@example.net")
+		all = append(all, person.Person{Name: name, Mail: address})
 	}
 	return all
 }

@@ -112,7 +112,7 @@ func (b *builder) sellAtBoxOffice(ctx context.Context, e *Event, o *Order, seate
 		Selection:     organizer.Selection{General: o.tickets},
 		By:            boxOfficeWays[o.Fate],
 		Name:          o.Buyer.Name,
-		Mail:          o.Buyer.Mail,
+		Mail:          o.Buyer.Mail.String(),
 		SkipQuestions: true,
 	}
 	if seated {
@@ -128,7 +128,7 @@ func (b *builder) sellAtBoxOffice(ctx context.Context, e *Event, o *Order, seate
 
 // sellOnline sends the commands of a frontend's checkout.
 func (b *builder) sellOnline(ctx context.Context, e *Event, o *Order, seated bool) error {
-	wanted := client.HoldRequest{Event: e.EventRef, Buyer: holdfast.BuyerOf(o.Buyer.Mail),
+	wanted := client.HoldRequest{Event: e.EventRef, Buyer: holdfast.BuyerOf(o.Buyer.Mail.String()),
 		Selections: []client.Selection{client.General{Count: o.tickets}}}
 	if seated {
 		wanted.Selections[0] = client.Best{Count: o.tickets, Section: "Stalls", AllowSplit: true}

@@ -148,7 +148,7 @@ func (c *caller) tryAsRival(row *organizer.Row) {
 	} else {
 		s.must(json.NewEncoder(&answer).Encode(out))
 	}
-	for _, secret := range []string{company.Theatre, "Harbour Theatre", s.Everything.Name, s.Offloaded.Name, s.Regulars[0].Mail} {
+	for _, secret := range []string{company.Theatre, "Harbour Theatre", s.Everything.Name, s.Offloaded.Name, s.Regulars[0].Mail.String()} {
 		if strings.Contains(answer.String(), secret) {
 			c.Errorf("%s shows %q to another organization", row.Name, secret)
 		}
@@ -219,7 +219,7 @@ func (c *caller) samples(key *organizer.Client, row *organizer.Row, e *company.E
 		"starts": "2041-05-02 19:30", "by": "cash", "url": fmt.Sprint("https://hooks.example.invalid/", c.made),
 		"data": picture.Bytes(), "door": "North", "price_type": "Child", "value": 5, "reference": "SEPA 47",
 		"exportLedger.report": "receipts", "getReport.format": "csv", "revokeAPIKey.name": "website",
-		"createEvent.file": file, "planEvent.file": file, "findOrders.query": s.Regulars[0].Mail,
+		"createEvent.file": file, "planEvent.file": file, "findOrders.query": s.Regulars[0].Mail.String(),
 		"sellTickets.best": 1, "sellTickets.skip_questions": true, "createHold.best": 1, "holdAtBoxOffice.best": 1,
 		"refund.amount_minor": 1_00, "previewRefund.all": true, "retryEffects.all": true, "changeBuyer.name": "Anna",
 		"reseat.tickets": []string{"1"}, "reseat.to": []string{"Gallery/A/7"}, "moveTickets.tickets": []string{"1"},

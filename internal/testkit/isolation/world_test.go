@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
@@ -154,8 +155,8 @@ func (w *world) imaginary(organization string) *tenant {
 		buyer:     holdfast.BuyerID{1, byte(w.events)},
 		code:      eventspec.AccessCodeOf(name),
 		promo:     eventspec.PromoOf(name),
-		person:    person.Person{Name: "Buyer of " + name, Mail: "buyer@" + name + ".example"},
-		invited:   eventspec.AddressCodeOf(name),
+		person:    person.Person{Name: "Buyer of " + name, Mail: email.MustParse("buyer@" + name + ".example")},
+		invited:   email.MustParse("guest@" + name + ".example").AccessCode(),
 		mailHash:  holdfast.MailHash{1},
 		effect:    1 << 40,
 		orderCode: 1,

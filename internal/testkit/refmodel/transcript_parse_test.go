@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -516,7 +517,7 @@ func (s *transcript) phase(spec *eventspec.Spec, args []string) eventspec.Phase 
 			p.Audience = eventspec.ForCodes
 		case "addresses":
 			p.Audience = eventspec.ForAddresses
-			p.Addresses = []holdfast.AccessCode{eventspec.AddressCodeOf(value)}
+			p.Addresses = []holdfast.AccessCode{email.MustParse(value).AccessCode()}
 		case "on":
 			for _, name := range strings.Split(value, ",") {
 				at := slices.IndexFunc(spec.Allocations, func(a eventspec.Allocation) bool { return a.Name == name })
@@ -554,7 +555,7 @@ func accessCode(args []string) (holdfast.AccessCode, []string) {
 		return eventspec.AccessCodeOf(code), args[:last]
 	}
 	if address, ok := strings.CutPrefix(args[last], "address="); ok {
-		return eventspec.AddressCodeOf(address), args[:last]
+		return email.MustParse(address).AccessCode(), args[:last]
 	}
 	return holdfast.AccessCode{}, args
 }

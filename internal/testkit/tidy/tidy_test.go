@@ -163,6 +163,23 @@ func checkDashboardFile(name string, f *ast.File) (violations []string) {
 	return violations
 }
 
+// addressParsers lists the files that may import a package that parses email addresses or domains.
+var addressParsers = []string{
+	"client/email/address.go",
+	"internal/document/mail/envelope/envelope.go", // the name in a sender's setting
+	"internal/document/mail/mailtest/server.go",   // whole messages
+	"cmd/internal/serve/domain.go",                // the shop's own domain
+}
+
+func checkAddressParsers(name string, f *ast.File) (violations []string) {
+	for _, imp := range f.Imports {
+		if matches(`"(net/mail|golang.org/x/net/idna)"`, imp.Path.Value) && !slices.Contains(addressParsers, name) {
+			violations = append(violations, fmt.Sprintf("%s imports %s: use email.Parse", name, imp.Path.Value))
+		}
+	}
+	return violations
+}
+
 var vagueNames = []string{
 	"util", "utils", "common", "helper", "helpers", "misc", "types", "models", "manager", "base", "lib",
 }
@@ -219,6 +236,9 @@ func TestRules(t *testing.T) {
 		for _, c := range checkRoutes(name, f) {
 			t.Error(c)
 		}
+		for _, c := range checkAddressParsers(name, f) {
+			t.Error(c)
+		}
 		if dir == "internal/office/dashboard" {
 			for _, c := range checkDashboardFile(name, f) {
 				t.Error(c)
@@ -272,6 +292,7 @@ func TestRulesCatchViolations(t *testing.T) {
 	_, impure := parse("package x\nimport \"time\"\nfunc f() { go f(); _ = float64(1); _ = time.Now }\n")
 	_, ownClient := parse("package x\nimport \"" + module + "/client\"\n")
 	_, borrowedClient := parse("package x\nvar _ = d.Staff.Client\n")
+	_, ownParser := parse("package x\nimport \"net/mail\"\n")
 	for violation, got := range map[string]int{
 		"import of node in client":   len(checkImports("client", []string{module + "/node"})),
 		"third-party module in fsm":  len(checkImports("fsm", []string{"github.com/hashicorp/raft"})),
@@ -279,6 +300,7 @@ func TestRulesCatchViolations(t *testing.T) {
 		"dashboard with a client":    len(checkDashboardFile("x.go", ownClient)),
 		"dashboard borrows a client": len(checkDashboardFile("x.go", borrowedClient)),
 		"field found by its name":    len(checkLeftovers("x.go", `v.FieldByName("Event")`)),
+		"second parser of addresses": len(checkAddressParsers("x.go", ownParser)),
 		"vague package name":         len(checkPackageName("node/util")),
 		"leftover mark":              len(checkLeftovers("x.go", "// TO"+"DO: later")),
 		"old time zone rules":        len(checkLeftovers("x.go", `time.Load`+`Location("Europe/Berlin")`)),

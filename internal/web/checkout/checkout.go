@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
@@ -25,9 +26,10 @@ type Service struct {
 
 // BuyerDetails is the data that a buyer enters at the checkout.
 type BuyerDetails struct {
-	Mail, Name, PromoCode, Language string
-	Answers                         map[string]string // answers to the organizer's questions, keyed by AnswerKey
-	Billing                         person.Billing
+	Mail                      email.Address
+	Name, PromoCode, Language string
+	Answers                   map[string]string // answers to the organizer's questions, keyed by AnswerKey
+	Billing                   person.Billing
 
 	// Seats and TotalMinor are what the buyer was shown. If one is set and the hold now has another, Begin returns
 	// ErrHoldChanged. The total may be lower because of PromoCode.

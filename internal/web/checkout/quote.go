@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -66,7 +67,7 @@ func hashPromoCode(code string) holdfast.PromoCode {
 
 // MailHash returns a keyed hash of an email address, by which the buyer's orders from an organization can be looked up.
 // It returns zero if s.Vault is nil.
-func (s *Service) MailHash(organization, address string) holdfast.MailHash {
+func (s *Service) MailHash(organization string, address email.Address) holdfast.MailHash {
 	if s.Vault == nil {
 		return holdfast.MailHash{}
 	}

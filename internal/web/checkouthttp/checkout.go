@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
@@ -15,7 +16,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
-	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
@@ -63,7 +63,7 @@ const paymentPollInterval = 1500 * time.Millisecond
 
 // buyer validates the fields of the request, and returns them as a checkout.BuyerDetails.
 func (body *CheckoutRequest) buyer(l *locale.Locale) (checkout.BuyerDetails, error) {
-	address, err := mailer.ParseAddress(body.Mail)
+	address, err := email.Parse(body.Mail)
 	switch {
 	case err != nil:
 		return checkout.BuyerDetails{}, err

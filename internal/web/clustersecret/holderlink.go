@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -48,17 +49,17 @@ func holderPurpose(ticket holdfast.TicketID) string { return "holder link " + ti
 // AcceptPath returns the path, with its token, of the page on which a friend accepts an offered ticket. The token has
 // the friend's address, encrypted, because an edge frontend stores it again with the name, and may not read it from the
 // shard.
-func (s *Secrets) AcceptPath(order holdfast.OrderID, transfer holdfast.TransferID, address string) string {
-	token := s.Encrypt(acceptPurpose(order), append(transfer[:], address...))
+func (s *Secrets) AcceptPath(order holdfast.OrderID, transfer holdfast.TransferID, address email.Address) string {
+	token := s.Encrypt(acceptPurpose(order), append(transfer[:], address.String()...))
 	return "/o/" + order.String() + "/accept?t=" + token
 }
 
 // VerifyAcceptToken returns what AcceptPath has put into a token. ok is false if it is forged.
 func (s *Secrets) VerifyAcceptToken(token string,
-	order holdfast.OrderID) (transfer holdfast.TransferID, address string, ok bool) {
+	order holdfast.OrderID) (transfer holdfast.TransferID, address email.Address, ok bool) {
 	plain, ok := s.Decrypt(acceptPurpose(order), token)
-	address = string(plain[copy(transfer[:], plain):])
-	return transfer, address, ok
+	address, err := email.Parse(string(plain[copy(transfer[:], plain):]))
+	return transfer, address, ok && err == nil
 }
 
 func acceptPurpose(order holdfast.OrderID) []byte { return []byte("accept link " + order.String()) }

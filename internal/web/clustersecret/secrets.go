@@ -9,10 +9,10 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"log/slog"
-	"strings"
 	"sync"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
@@ -137,8 +137,8 @@ func deriveKey(secret secretfile.Secret, id keyID) []byte {
 }
 
 // ContactHash is a keyed hash of a mail address.
-func (s *Secrets) ContactHash(address string) (hash [16]byte) {
-	copy(hash[:], mac.Append(nil, s.OldestKey(forContacts, 0), []byte(strings.ToLower(strings.TrimSpace(address)))))
+func (s *Secrets) ContactHash(address email.Address) (hash [16]byte) {
+	copy(hash[:], mac.Append(nil, s.OldestKey(forContacts, 0), []byte(address.String())))
 	return hash
 }
 

@@ -56,7 +56,7 @@ func (c *Checker) AccessCode(r *server.Request, code string) holdfast.AccessCode
 	}
 	if Audience(r.Event) == eventspec.ForAddresses {
 		if address, ok := c.signIn.VerifiedAddress(r); ok {
-			return eventspec.AddressCodeOf(address)
+			return address.AccessCode()
 		}
 	}
 	return holdfast.AccessCode{}

@@ -89,7 +89,9 @@ func TestEveryErrorHasAText(t *testing.T) {
 }
 
 // buyerFiles are the sources whose errors buyers can meet, apart from staffPackages.
-var buyerFiles = []string{"../*/*.go", "../../document/ticket/*.go", "../../document/wallet/*.go"}
+var buyerFiles = []string{
+	"../*/*.go", "../../document/ticket/*.go", "../../document/wallet/*.go", "../../../client/email/*.go",
+}
 
 // staffPackages answer only organizers.
 var staffPackages = []string{"officehttp"}

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
@@ -386,12 +387,12 @@ func TestBallotEntryOfAnAccount(t *testing.T) {
 	s.submit(b, "count=1&mail=eve@example.net").want(303)
 	s.awaitMail("ann@example.net", "Tickets: 1 Ticket", "Ihr Beleg")
 
-	request := query.PersonsOfRequest{MailHash: s.cfg.Persons.MailHash("", "ann@example.net")}
+	request := query.PersonsOfRequest{MailHash: s.cfg.Persons.MailHash("", email.MustParse("ann@example.net"))}
 	pages, err := conn.AllPages(t.Context(), s.g.client, s.g.event, query.PersonsOf, request)
 	must(t, err)
 	stored, _, err := s.cfg.Persons.Lookup(t.Context(), person.StoreOf(s.g.client), s.g.event, pages[0][0].Hold)
 	must(t, err)
-	if stored != (person.Person{Mail: "ann@example.net", Language: "de"}) || keys.put.Load() != 1 {
+	if stored != (person.Person{Mail: email.MustParse("ann@example.net"), Language: "de"}) || keys.put.Load() != 1 {
 		t.Errorf("%d keys were stored, and the address %s in %q", keys.put.Load(), stored.Mail, stored.Language)
 	}
 }
@@ -472,7 +473,7 @@ func TestBallotForInvitedAddresses(t *testing.T) {
 	s := newBallotShop(t, func(spec *eventspec.Spec) {
 		withIdentity(eventspec.ByLink)(spec)
 		spec.Phases[0].Audience = eventspec.ForAddresses
-		spec.Phases[0].Addresses = []holdfast.AccessCode{eventspec.AddressCodeOf("ann@example.org")}
+		spec.Phases[0].Addresses = []holdfast.AccessCode{email.MustParse("ann@example.org").AccessCode()}
 	}, hallSpec("evening"))
 	ann := s.visitor("ann@example.org")
 	s.put(ann, twoTickets, "").want(200)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/orders"
@@ -149,7 +150,7 @@ func (b *browser) signInByMail(s *testFrontend, address string) {
 	b.t.Helper()
 	secret := make([]byte, 32)
 	b.setCookie(s, &http.Cookie{Name: signin.CookieLink, Value: b64.EncodeToString(secret)})
-	link, err := url.Parse(s.signIn.SignInLink(address, "/e/evening/queue", secret))
+	link, err := url.Parse(s.signIn.SignInLink(email.MustParse(address), "/e/evening/queue", secret))
 	must(b.t, err)
 	b.get(s, link.RequestURI()).want(http.StatusSeeOther)
 }

@@ -31,7 +31,7 @@ type mailbox struct {
 func (m *mailbox) Deliver(_ context.Context, message mail.Message) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.sent = append(m.sent, message.To.Mail+"\n"+message.Text)
+	m.sent = append(m.sent, message.To.Mail.String()+"\n"+message.Text)
 	return nil
 }
 
@@ -163,7 +163,7 @@ func TestOnlyTheBuyerAndStaffChangeAnOrdersAddress(t *testing.T) {
 		t.Helper()
 		p, _, err := s.cfg.Persons.Lookup(t.Context(), person.StoreOf(g.client), g.event, id.Hold())
 		must(t, err)
-		if p.Mail != mail || p.PreviousMail != previous {
+		if p.Mail.String() != mail || p.PreviousMail.String() != previous {
 			t.Errorf("the order has %q after %q, want %q after %q", p.Mail, p.PreviousMail, mail, previous)
 		}
 	}

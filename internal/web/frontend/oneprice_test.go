@@ -186,7 +186,7 @@ func newPriceWorld(t *testing.T, seed uint64) *priceWorld {
 func (w *priceWorld) Deliver(_ context.Context, m mail.Message) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.mails[m.To.Mail] = m.Text
+	w.mails[m.To.Mail.String()] = m.Text
 	return nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -231,7 +232,7 @@ func TestEventRequiresItsKindOfIdentity(t *testing.T) {
 	}
 	b.get(s, "/signin/link?t=AAAA&to=/").want(303)
 	secret := make([]byte, 32)
-	away, _ := url.Parse(s.signIn.SignInLink("a@example.org", "https://evil.test/", secret))
+	away, _ := url.Parse(s.signIn.SignInLink(email.MustParse("a@example.org"), "https://evil.test/", secret))
 	b.get(s, away.RequestURI(), "Cookie", signin.CookieLink+"="+b64.EncodeToString(secret)).want(400)
 }
 
@@ -258,10 +259,10 @@ func TestMailedLinkRestoresTheQueueEntry(t *testing.T) {
 		t.Errorf("%d mails", len(box.all()))
 	}
 	newBrowser(t).get(two, "/e/evening/queue?token=hf1.AAAA.AAAA.AAAA").want(303)
-	if _, ok := one.signIn.DecryptAddress(server.Account{}, one.signIn.EncryptAddress(server.Account{}, "ann@example.org")[1:]); ok {
+	if _, ok := one.signIn.DecryptAddress(server.Account{}, one.signIn.EncryptAddress(server.Account{}, email.MustParse("ann@example.org"))[1:]); ok {
 		t.Error("an altered address is accepted")
 	}
-	if _, ok := one.signIn.DecryptAddress(server.Account{Hash: [32]byte{1}}, one.signIn.EncryptAddress(server.Account{}, "ann@example.org")); ok {
+	if _, ok := one.signIn.DecryptAddress(server.Account{Hash: [32]byte{1}}, one.signIn.EncryptAddress(server.Account{}, email.MustParse("ann@example.org"))); ok {
 		t.Error("another identity can decrypt the address")
 	}
 }

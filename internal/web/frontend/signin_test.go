@@ -20,6 +20,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/input/yamlfile"
@@ -173,7 +174,7 @@ func TestAccountReturnsWithoutCookies(t *testing.T) {
 	carol := signedIn("carol", "carol@example.org", two)
 	carol.setCookie(two, &http.Cookie{
 		Name:  signin.CookieMail,
-		Value: two.signIn.EncryptAddress(two.signIn.NewAccount(eventspec.ByAccount, "another"), "ann@example.org"),
+		Value: two.signIn.EncryptAddress(two.signIn.NewAccount(eventspec.ByAccount, "another"), email.MustParse("ann@example.org")),
 	})
 	carol.join(two)
 	phone := newBrowser(t)

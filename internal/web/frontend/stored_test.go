@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -244,7 +245,7 @@ func signInsStored(t *testing.T, s *testFrontend, at time.Time) []storedRequest 
 	now := fmt.Sprint(at.Unix())
 	edge := s.cfg.Secret.SettlementKeys().Append(nil, []byte(look), []byte{0}, []byte(now), []byte{0}, []byte("{}"))
 	return []storedRequest{
-		{Name: "a mailed sign-in link", Method: "GET", Path: s.signIn.SignInLink("ann@example.org", "/", make([]byte, 32)),
+		{Name: "a mailed sign-in link", Method: "GET", Path: s.signIn.SignInLink(email.MustParse("ann@example.org"), "/", make([]byte, 32)),
 			Cookie: "hf_link=" + b64.EncodeToString(make([]byte, 32)), Status: 303, Answer: "hf_mail="},
 		{Name: "an account with a proof of work", Method: "POST", Path: line, Cookie: ann, Header: asJSON, Body: work,
 			Status: 200, Answer: "hf1."},

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -91,7 +92,7 @@ func (w *handoverShop) mailTo(address, subject string) (m mail.Message, link str
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		at := slices.IndexFunc(w.mails, func(m mail.Message) bool {
-			return m.To.Mail == address && strings.Contains(m.Subject, subject)
+			return m.To.Mail.String() == address && strings.Contains(m.Subject, subject)
 		})
 		if at >= 0 {
 			m = w.mails[at]
@@ -201,7 +202,7 @@ func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 	// The withdrawn offer is swept, and a holder is erased by address.
 	abandoned, err := person.AbandonedHolds(t.Context(), s.g.client, s.g.event, 100)
 	must(t, err)
-	eve, err := w.vault.FindByMail(t.Context(), s.g.client, s.g.event, "eve@example.org")
+	eve, err := w.vault.FindByMail(t.Context(), s.g.client, s.g.event, email.MustParse("eve@example.org"))
 	must(t, err)
 	order, err := s.g.client.GetOrder(t.Context(), s.g.event, w.order)
 	must(t, err)

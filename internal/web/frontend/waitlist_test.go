@@ -125,7 +125,7 @@ func TestWaitlistAddressIsConfirmed(t *testing.T) {
 			offer := ordersummary.NotificationFor(effect).Order.Hold()
 			to, _, err := s.cfg.Persons.Lookup(t.Context(), person.StoreOf(g.client), g.event, offer)
 			must(t, err)
-			mailed = append(mailed, to.Mail)
+			mailed = append(mailed, to.Mail.String())
 		}
 		if !slices.Equal(mailed, []string{"ann@example.org"}) {
 			t.Errorf("with a queue: %t; offers are mailed to %v", queued, mailed)

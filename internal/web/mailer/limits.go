@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/server"
@@ -33,7 +34,7 @@ const (
 	FoundOrders
 	Tickets
 	AddressChange
-	Invitation
+	invitation
 	Verification
 	BallotEntry
 	transfer
@@ -41,15 +42,21 @@ const (
 
 // mailKey is what a limit on mails counts.
 type mailKey struct {
-	topic   Topic
-	to      [16]byte // the hash of a mail address, or the id of an order
-	network netip.Prefix
-	browser [32]byte
+	topic        Topic
+	to           [16]byte // the hash of a mail address, or the id of an order
+	network      netip.Prefix
+	browser      [32]byte
+	organization string
 }
 
 // AllowTo counts a mail to an address. If that is one too many, it returns false and how long to wait.
-func (m *Mailer) AllowTo(topic Topic, address string) (wait time.Duration, ok bool) {
+func (m *Mailer) AllowTo(topic Topic, address email.Address) (wait time.Duration, ok bool) {
 	return m.perMailbox.Take(mailKey{topic: topic, to: m.cfg.Secret.ContactHash(address)})
+}
+
+// AllowInvitation is AllowTo for the invitations of one organization.
+func (m *Mailer) AllowInvitation(organization string, address email.Address) (wait time.Duration, ok bool) {
+	return m.perMailbox.Take(mailKey{topic: invitation, to: m.cfg.Secret.ContactHash(address), organization: organization})
 }
 
 // AllowAbout is AllowTo for the mails about an order, whatever their address.
@@ -59,7 +66,7 @@ func (m *Mailer) AllowAbout(topic Topic, order holdfast.OrderID) (wait time.Dura
 
 // AllowOffer is AllowTo for the offer of a ticket to a friend. It counts the offers from one network to the address,
 // and those of the ticket.
-func (m *Mailer) AllowOffer(from netip.Addr, address string, order holdfast.OrderID,
+func (m *Mailer) AllowOffer(from netip.Addr, address email.Address, order holdfast.OrderID,
 	t holdfast.Ticket) (wait time.Duration, ok bool) {
 	ofNetwork := mailKey{topic: transfer, to: m.cfg.Secret.ContactHash(address), network: overload.Widest(from)}
 	if wait, ok := m.linksPerNetwork.Take(ofNetwork); !ok {
@@ -71,7 +78,7 @@ func (m *Mailer) AllowOffer(from netip.Addr, address string, order holdfast.Orde
 // LimitLinks returns an error if another link or code must not be mailed to an address that the visitor has not proved
 // to own. Such a mail helps only the visitor who asked for it. So the limits count by the visitor's network: one on
 // the mailbox alone would let anybody lock its owner out.
-func (m *Mailer) LimitLinks(r *server.Request, topic Topic, address string) error {
+func (m *Mailer) LimitLinks(r *server.Request, topic Topic, address email.Address) error {
 	if wait, ok := m.UnusedLinks.Take(r.Address); !ok {
 		return r.LimitExceeded(wait, "too_many_links",
 			"many links were sent for people on your network who did not open them; try again later")

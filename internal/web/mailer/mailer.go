@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
@@ -33,7 +34,7 @@ type Config struct {
 // Mailer sends and limits mails. It is safe for concurrent use.
 type Mailer struct {
 	cfg     Config
-	pending chan email // see SendLater
+	pending chan pendingLetter // see SendLater
 
 	// Calls limits the requests that wait for the mail server.
 	Calls *overload.ServiceLimiter
@@ -44,8 +45,8 @@ type Mailer struct {
 	linksPerNetwork *overload.Buckets[mailKey] // see LimitLinks
 }
 
-type email struct {
-	to     string
+type pendingLetter struct {
+	to     email.Address
 	letter mail.Letter
 }
 
@@ -69,7 +70,7 @@ func New(cfg Config) *Mailer {
 	unusedLinks := overload.NewNetworkShare(UnusedLinksPerHour/3600.0, UnusedLinksPerHour, cfg.Frontends)
 	return &Mailer{
 		cfg:     cfg,
-		pending: make(chan email, pendingMax),
+		pending: make(chan pendingLetter, pendingMax),
 		Calls: &overload.ServiceLimiter{
 			Name:     "mail",
 			CallsMax: cfg.CallsMax,
@@ -103,15 +104,11 @@ func (m *Mailer) LetterOf(b *brand.Brand, l *locale.Locale) mail.Letter {
 
 // Deliver hands a letter to the mail server. It is for background work; a handler calls Send or SendNow.
 // It drops a letter about the copy of a rehearsal, and reports success.
-func (m *Mailer) Deliver(ctx context.Context, address string, letter mail.Letter) error {
+func (m *Mailer) Deliver(ctx context.Context, to email.Address, letter mail.Letter) error {
 	if !eventspec.ReachesOutside(letter.Organization) {
 		return nil
 	}
-	to, err := person.Clean(person.Person{Mail: address})
-	if err != nil {
-		return err
-	}
-	message, err := letter.To(to)
+	message, err := letter.To(person.Person{Mail: to})
 	if err != nil {
 		return err
 	}
@@ -119,12 +116,12 @@ func (m *Mailer) Deliver(ctx context.Context, address string, letter mail.Letter
 }
 
 // Send is Deliver with a timeout, and within the limit on requests that wait for the mail server.
-func (m *Mailer) Send(ctx context.Context, to string, letter mail.Letter) error {
+func (m *Mailer) Send(ctx context.Context, to email.Address, letter mail.Letter) error {
 	return m.Calls.Do(ctx, func(ctx context.Context) error { return m.Deliver(ctx, to, letter) })
 }
 
 // SendNow sends a mail that the visitor waits for. It logs why that failed, and returns an error for the visitor.
-func (m *Mailer) SendNow(r *server.Request, to string, letter mail.Letter) error {
+func (m *Mailer) SendNow(r *server.Request, to email.Address, letter mail.Letter) error {
 	if err := m.Send(r.Context(), to, letter); err != nil {
 		m.cfg.Log.Warn("a mail could not be sent", "err", err)
 		return errMailUnavailable
@@ -133,9 +130,9 @@ func (m *Mailer) SendNow(r *server.Request, to string, letter mail.Letter) error
 }
 
 // SendLater sends a mail in the background. It returns false, and drops the mail, if too many wait.
-func (m *Mailer) SendLater(to string, letter mail.Letter) bool {
+func (m *Mailer) SendLater(to email.Address, letter mail.Letter) bool {
 	select {
-	case m.pending <- email{to, letter}:
+	case m.pending <- pendingLetter{to, letter}:
 		return true
 	default:
 		return false

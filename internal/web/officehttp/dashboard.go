@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
@@ -35,7 +36,7 @@ func (s *Service) newDashboard() *dashboard.Dashboard {
 		},
 		Mailbox: s.cfg.Mailbox,
 		Setup:   s.cfg.Setup,
-		LimitMails: func(r *http.Request, address string) error {
+		LimitMails: func(r *http.Request, address email.Address) error {
 			return s.cfg.Mailer.LimitLinks(s.cfg.Server.NewRequest(nil, r), mailer.StaffSignIn, address)
 		},
 		Explain: func(err error) *apierror.Error {

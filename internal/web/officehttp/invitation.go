@@ -5,11 +5,11 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
-	"github.com/holdfast-db/holdfast/internal/web/mailer"
 )
 
 // mailInvitation tells a person of an invitation. It returns why it could not, or "".
@@ -17,12 +17,16 @@ func (s *Service) mailInvitation(ctx context.Context, organization string, i org
 	if !s.cfg.Mailer.CanSend() {
 		return "this shop has no mail server"
 	}
-	if _, ok := s.cfg.Mailer.AllowTo(mailer.Invitation, organization+"/"+i.Mail); !ok {
+	to, err := email.Parse(i.Mail)
+	if err != nil {
+		return "the address is invalid"
+	}
+	if _, ok := s.cfg.Mailer.AllowInvitation(organization, to); !ok {
 		return "too many invitations were just sent"
 	}
 	b, _ := s.cfg.Brands.Of(ctx, organization) // the mail does not fail without it
 	name := cmp.Or(b.Profile.Name, organization)
-	token, err := s.staff.InvitationLink(organization, i.Mail, i.ExpiresAt)
+	token, err := s.staff.InvitationLink(organization, to, i.ExpiresAt)
 	letter := s.cfg.Mailer.LetterOf(b, locale.English) // like the dashboard
 	letter.Subject = "You are invited to work for " + name
 	letter.Paragraphs = []string{
@@ -35,7 +39,7 @@ func (s *Service) mailInvitation(ctx context.Context, organization string, i org
 	}
 	letter.Footnote = "The link answers this invitation, once. If you did not expect this mail, ignore it."
 	if err == nil {
-		err = s.cfg.Mailer.Send(ctx, i.Mail, letter)
+		err = s.cfg.Mailer.Send(ctx, to, letter)
 	}
 	if err != nil {
 		s.cfg.Log.Warn("a mail could not be sent", "err", err)

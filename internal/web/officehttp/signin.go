@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
@@ -32,7 +33,7 @@ func (s *Service) newStaff() *staff.Service {
 		cfg.Provider = s.cfg.SignIn.StaffProvider
 	}
 	if s.cfg.Mailer.CanSend() {
-		cfg.Mail = func(ctx context.Context, to, code string) error {
+		cfg.Mail = func(ctx context.Context, to email.Address, code string) error {
 			letter := s.cfg.Mailer.LetterOf(s.cfg.Brands.OfShop(ctx), locale.English) // like the dashboard
 			letter.Subject = "Your sign-in code"
 			letter.Code = code
@@ -53,7 +54,7 @@ func loginStep[In, Out any](s *Service, step func(*staff.Service, context.Contex
 			err = r.ReadJSON(&in)
 		}
 		if q, ok := any(&in).(*staff.MailRequest); ok && err == nil {
-			err = s.cfg.Mailer.LimitLinks(r, mailer.StaffSignIn, q.Mail)
+			err = s.limitCodes(r, q.Mail)
 		}
 		if err != nil {
 			return err
@@ -66,12 +67,24 @@ func loginStep[In, Out any](s *Service, step func(*staff.Service, context.Contex
 	}
 }
 
+func (s *Service) limitCodes(r *server.Request, typed string) error {
+	address, err := email.Parse(typed)
+	if err != nil {
+		return err
+	}
+	return s.cfg.Mailer.LimitLinks(r, mailer.StaffSignIn, address)
+}
+
 // DashboardLink returns a URL that signs the user with the given mail address in to the dashboard. site is the
 // frontend's base URL, and life is how long the link is valid. operator is the TLS identity of the operator who creates
 // the link, or nil if the cluster runs without certificates.
 func DashboardLink(secret *clustersecret.Secrets, operator *identity.Identity, site, mail string,
 	life time.Duration) (string, error) {
+	address, err := email.Parse(mail)
+	if err != nil {
+		return "", err
+	}
 	signer := staff.Service{Config: staff.Config{Identity: operator, AddMAC: secret.AddMAC, Now: time.Now}}
-	link, err := signer.Link(mail, life)
+	link, err := signer.Link(address, life)
 	return strings.TrimSuffix(site, "/") + dashboard.Path + "/signin/" + link, err
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
@@ -26,7 +27,7 @@ import (
 
 // requestOrderLinks queues a search for the orders of a mail address. Links to the orders found are then mailed to that
 // address. The search runs in the background, so that the time of the response does not tell whether there are orders.
-func (s *Service) requestOrderLinks(address string, l *locale.Locale) error {
+func (s *Service) requestOrderLinks(address email.Address, l *locale.Locale) error {
 	if !s.canMailTickets() {
 		return apierror.NotFound("way to find orders: this shop sends no mail")
 	}
@@ -142,7 +143,7 @@ func (s *Service) findPage(p *server.PageRequest) error {
 // response does not reveal whether any orders exist.
 func (s *Service) findForm(p *server.PageRequest) error {
 	v := page.FindView{Frame: p.Frame, Mail: strings.TrimSpace(p.PostFormValue("mail"))}
-	address, err := mailer.ParseAddress(v.Mail)
+	address, err := email.Parse(v.Mail)
 	if err != nil {
 		v.Errors = map[string]string{"mail": p.Locale.Text("Please enter an email address like name@example.org.")}
 	} else if err = s.requestOrderLinks(address, p.Locale); err != nil {
@@ -164,6 +165,6 @@ const (
 
 // orderSearch is a buyer's request to be mailed the links to their orders. locale is the language for that mail.
 type orderSearch struct {
-	address string
+	address email.Address
 	locale  *locale.Locale
 }

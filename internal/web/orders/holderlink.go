@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
@@ -48,7 +49,7 @@ func (s *Service) holdersLink(r *server.Request, id holdfast.TicketID) (link tic
 type offerLink struct {
 	order    holdfast.Order
 	transfer holdfast.Transfer
-	address  string
+	address  email.Address
 }
 
 func (l offerLink) ticket() holdfast.Ticket { return l.order.Tickets[l.transfer.Ticket-1] }

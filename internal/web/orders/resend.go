@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
@@ -37,16 +38,20 @@ func (s *Service) mailOrderForm(r *server.Request, order holdfast.Order) error {
 // have been forwarded. A change revokes the old links. In that case mailOrder updates order.TicketVersion, from which
 // the caller builds the new link.
 func (s *Service) mailOrder(r *server.Request, order *holdfast.Order) error {
-	address := strings.TrimSpace(r.PostFormValue("mail"))
+	var address email.Address
 	topic := mailer.Tickets
-	if address != "" {
+	if typed := r.PostFormValue("mail"); strings.TrimSpace(typed) != "" {
 		if !s.isBuyerOf(r, order) {
 			return errNotTheBuyer
+		}
+		var err error
+		if address, err = email.Parse(typed); err != nil {
+			return err
 		}
 		topic = mailer.AddressChange
 	}
 	wait, ok := s.cfg.Mailer.AllowAbout(topic, order.ID)
-	if ok && address != "" {
+	if ok && !address.IsZero() {
 		wait, ok = s.cfg.Mailer.AllowTo(mailer.AddressChange, address)
 	}
 	if !ok {
@@ -54,14 +59,14 @@ func (s *Service) mailOrder(r *server.Request, order *holdfast.Order) error {
 			"a mail was just sent; check your inbox, and try again later")
 	}
 	var contact holdfast.MailHash
-	if address != "" {
+	if !address.IsZero() {
 		var err error
 		contact, err = s.cfg.Persons.ChangeMail(r.Context(), s.cfg.Client, r.Event.Ref, order.ID, address)
 		if err != nil {
 			return err
 		}
 	}
-	if err := s.cfg.Client.MailOrder(r.Context(), r.Event.Ref, order.ID, contact); err != nil || address == "" {
+	if err := s.cfg.Client.MailOrder(r.Context(), r.Event.Ref, order.ID, contact); err != nil || address.IsZero() {
 		return err
 	}
 	changed, err := s.cfg.Client.GetOrder(r.Context(), r.Event.Ref, order.ID)

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
@@ -56,14 +57,15 @@ func (s *Service) withHeldTicket(next, unverified func(*server.Request, heldTick
 var errNoTransfersWithoutMail = apierror.NotFound("way to pass tickets on: this shop sends no mail")
 
 // offerTicket offers a ticket to a mail address. The shard's outbox sends the mail.
-func (s *Service) offerTicket(r *server.Request, t heldTicket, address string) error {
+func (s *Service) offerTicket(r *server.Request, t heldTicket, typed string) error {
 	if !s.canMailTickets() {
 		return errNoTransfersWithoutMail
 	}
-	friend, err := person.Clean(person.Person{Mail: address, Language: r.Language().Tag})
+	address, err := email.Parse(typed)
 	if err != nil {
-		return apierror.InvalidInput("mail", "mail_invalid", "this is not a mail address")
+		return err
 	}
+	friend := person.Person{Mail: address, Language: r.Language().Tag}
 	// The shard limits the offers of a ticket. These limits also cover many tickets, and the keys of refused offers.
 	if wait, ok := s.cfg.Mailer.AllowOffer(r.Address, friend.Mail, t.link.order.ID, t.Ticket); !ok {
 		return r.LimitExceeded(wait, "too_many_offers", "many offers were just sent; try again later")

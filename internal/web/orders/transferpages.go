@@ -101,7 +101,7 @@ func (s *Service) writeChangeTicket(p *server.PageRequest, t heldTicket, wrong m
 		ReturnUntil: deadline(p, spec.Resale), Returned: c.returned}
 	if !c.offer.ID.IsZero() {
 		v.OfferedUntil = acceptDeadline(p, c.offer)
-		v.OfferedTo = s.personOf(p.Request, c.offer.ID.Hold()).Mail
+		v.OfferedTo = s.personOf(p.Request, c.offer.ID.Hold()).Mail.String()
 	}
 	if c.canReturn {
 		outcome, err := conn.Ask(p.Context(), s.cfg.Client, p.Event.Ref, query.ReturnPreview,

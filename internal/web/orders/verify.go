@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
@@ -61,7 +62,7 @@ func (s *Service) mailCode(r *server.Request, link ticketLink, typed string) err
 	if !s.canMailTickets() {
 		return errNoCodesWithoutMail
 	}
-	address, err := mailer.ParseAddress(typed)
+	address, err := email.Parse(typed)
 	if err != nil {
 		return err
 	}
@@ -83,7 +84,7 @@ func (s *Service) mailCode(r *server.Request, link ticketLink, typed string) err
 }
 
 // isAddressOf reports whether an address is that of the order or, for a friend's link, that of the friend.
-func (s *Service) isAddressOf(r *server.Request, link ticketLink, address string) (bool, error) {
+func (s *Service) isAddressOf(r *server.Request, link ticketLink, address email.Address) (bool, error) {
 	contact := s.cfg.Checkout.MailHash(r.Event.Spec().Organization, address)
 	if contact == (holdfast.MailHash{}) { // it would match all orders without an address
 		return false, nil

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -19,14 +20,14 @@ import (
 // tickets to it (see holdfast.TransferID.Hold). Most orders are found by their MailHash, a hash of the address.
 // Open holds and the entries of waitlists and ballots lack that hash, so their addresses are decrypted and compared.
 func (v *Vault) FindByMail(
-	ctx context.Context, c *client.Client, event holdfast.EventRef, mail string,
+	ctx context.Context, c *client.Client, event holdfast.EventRef, mail email.Address,
 ) (found []holdfast.HoldID, err error) {
 	want, err := v.mailHashIn(ctx, c, event, mail)
 	if err != nil {
 		return nil, err
 	}
 	if want == (holdfast.MailHash{}) {
-		return nil, invalidField("mail", "not an email address")
+		return nil, errNoAddress
 	}
 	seen := map[holdfast.HoldID]bool{}
 	for match, err := range conn.Items(ctx, c, event, query.PersonsOf, query.PersonsOfRequest{MailHash: want}) {
@@ -42,7 +43,7 @@ func (v *Vault) FindByMail(
 			if err != nil {
 				return nil, err
 			}
-			if normalizeMail(p.Mail) != normalizeMail(mail) {
+			if p.Mail != mail {
 				continue
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -14,10 +15,10 @@ import (
 // EventsOf returns the events in which an address has bought or was offered a ticket, the newest first, from the shards'
 // indexes. It reads no event. Very rarely, an event of the list does not have the address. If q names no organization,
 // it asks with the address's hash in each one that has orders.
-func (v *Vault) EventsOf(ctx context.Context, c *client.Client, mail string, q query.EventsRequest,
+func (v *Vault) EventsOf(ctx context.Context, c *client.Client, mail email.Address, q query.EventsRequest,
 	opts ...conn.ReadOption) (events []query.EventWithOrders, err error) {
-	if !plausibleMail(normalizeMail(mail)) {
-		return nil, invalidField("mail", "not an email address")
+	if mail.IsZero() {
+		return nil, errNoAddress
 	}
 	organizations := []string{q.Organization}
 	if q.Organization == "" {
@@ -47,7 +48,7 @@ func (v *Vault) EventsOf(ctx context.Context, c *client.Client, mail string, q q
 
 // EventsToErase returns the events in which FindByMail may find an address, sorted by id: those of EventsOf, and all that
 // are not offloaded, because open holds and waitlists are in no index. An empty organization stands for all.
-func (v *Vault) EventsToErase(ctx context.Context, c *client.Client, mail, organization string) (
+func (v *Vault) EventsToErase(ctx context.Context, c *client.Client, mail email.Address, organization string) (
 	events []holdfast.EventRef, _ error,
 ) {
 	// In this order, an event that is offloaded between the two reads is in both.
@@ -80,7 +81,7 @@ func sellers(ctx context.Context, c *client.Client, opts []conn.ReadOption) (all
 }
 
 // mailHashIn is MailHash for the organization of an event.
-func (v *Vault) mailHashIn(ctx context.Context, c *client.Client, event holdfast.EventRef, mail string) (
+func (v *Vault) mailHashIn(ctx context.Context, c *client.Client, event holdfast.EventRef, mail email.Address) (
 	holdfast.MailHash, error,
 ) {
 	e, err := c.Event(ctx, event)

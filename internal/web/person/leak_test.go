@@ -18,6 +18,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
@@ -109,7 +110,7 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 	w := newWorld(t)
 	defer w.close()
 	ctx := t.Context()
-	buyer := person.Person{Mail: "Quirina.Zwetschge@obstgarten.example", Name: "Quirina Zwetschge"}
+	buyer := person.Person{Mail: email.MustParse("Quirina.Zwetschge@obstgarten.example"), Name: "Quirina Zwetschge"}
 	masters := person.RandomMasterKeys()
 	vault := person.NewVault(masters, person.StoreOf(w.client))
 	event, blob, order := buy(t, w, vault, buyer)
@@ -284,7 +285,7 @@ func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, rece
 		server.SetReply("RCPT", "550 5.1.1 <Quirina.Zwetschge@obstgarten.example> is unknown")
 		fmt.Fprintf(&w.said, "refused: %v\n", carry(t.Context(), receipt))
 	}
-	if n := len(server.Mails()); n != 1 || !strings.Contains(server.Mails()[0].To[0], "Quirina") {
+	if n := len(server.Mails()); n != 1 || !strings.Contains(server.Mails()[0].To[0], "quirina") {
 		t.Fatalf("%d mails, want one to the buyer: otherwise the test proves nothing", n)
 	}
 	secret := filepath.Join(t.TempDir(), "secret")

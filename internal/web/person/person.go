@@ -20,12 +20,13 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // Person is a buyer's personal data. Printing or logging a Person does not reveal it.
 type Person struct {
-	Mail string
+	Mail email.Address
 	Name string // may be empty
 	// Language is the tag of the language in which the person ordered, such as de; may be empty.
 	Language string
@@ -34,8 +35,8 @@ type Person struct {
 	// TicketVersionMin is set when Mail is corrected. The order's ticket version must then be raised to at least this
 	// value, which revokes the ticket links that were sent to the old address. Until then, those links still work.
 	TicketVersionMin uint16
-	// PreviousMail is the address before the latest correction, which gets a notice of it; may be empty.
-	PreviousMail string
+	// PreviousMail is the address before the latest correction, which gets a notice of it; may be zero.
+	PreviousMail email.Address
 }
 
 // Billing is the addressee of an invoice. The zero value means that the buyer has asked for none.
@@ -65,18 +66,18 @@ func (p Person) MarshalJSON() ([]byte, error) {
 
 // Size limits of a Person's fields, chosen so that the encrypted record always fits in holdfast.PersonBytesMax.
 const (
-	mailBytesMax     = 254 // longest valid address (RFC 5321, 4.5.3.1.3)
 	nameMax          = 200 // characters, also of an answer and of each field of Billing
 	nameBytesMax     = utf8.UTFMax * nameMax
 	languageBytesMax = 35 // room for a language tag (RFC 5646, 4.4.1)
 )
 
+var errNoAddress = invalidField("mail", "the email address is missing")
+
 // Clean returns the person in the form that is stored, or an error that names the invalid field but does not contain
 // its value.
 func Clean(p Person) (Person, error) {
-	p.Mail = cleanMail(p.Mail)
-	if !plausibleMail(p.Mail) {
-		return Person{}, invalidField("mail", "not an email address, or longer than %d bytes", mailBytesMax)
+	if p.Mail.IsZero() {
+		return Person{}, errNoAddress
 	}
 	return cleanWithoutMail(p)
 }
@@ -86,8 +87,6 @@ func cleanWithoutMail(p Person) (Person, error) {
 	switch {
 	case len(p.Language) > languageBytesMax || !printable(p.Language):
 		return Person{}, invalidField("language", "not the tag of a language")
-	case len(p.PreviousMail) > mailBytesMax:
-		return Person{}, invalidField("mail", "longer than %d bytes", mailBytesMax)
 	case !plausibleName(p.Name):
 		return Person{}, invalidLine("name")
 	}
@@ -134,37 +133,9 @@ func plainSpace(r rune) rune {
 	return r
 }
 
-// cleanMail removes invisible characters from a pasted address: zero-width spaces, byte order marks and soft hyphens.
-func cleanMail(s string) string {
-	return strings.TrimSpace(strings.NewReplacer("\u200b", "", "\u2060", "", "\ufeff", "", "\u00ad", "").Replace(s))
-}
-
-// plausibleMail refuses addresses that no server accepts, and those that could inject a header or a recipient. It
-// cannot tell whether the address exists.
-func plausibleMail(s string) bool {
-	local, domain, ok := strings.Cut(s, "@")
-	if !ok || len(s) > mailBytesMax || local == "" || domain == "" || len(local) > 64 || !printable(s) {
-		return false
-	}
-	if strings.ContainsAny(s, " \t,;:<>()[]\\\"") || strings.Contains(domain, "@") {
-		// These characters are legal only in quoted addresses, which are rare and which mail servers parse
-		// inconsistently.
-		return false
-	}
-	for label := range strings.SplitSeq(domain, ".") {
-		if label == "" || len(label) > 63 || label[0] == '-' || label[len(label)-1] == '-' {
-			return false
-		}
-	}
-	return !strings.HasPrefix(local, ".") && !strings.HasSuffix(local, ".") && !strings.Contains(local, "..")
-}
-
 func printable(s string) bool {
 	return utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) })
 }
-
-// normalizeMail normalizes an address for comparison.
-func normalizeMail(mail string) string { return strings.ToLower(cleanMail(mail)) }
 
 func invalidField(field, format string, args ...any) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Op: "person", Field: field, Message: fmt.Sprintf(format, args...)}
@@ -177,17 +148,18 @@ const (
 	plaintextVersion = 3
 	padBytes         = 128
 
-	plaintextBytesMax = 1 + 2 + 2*8 + 2*mailBytesMax + 4*nameBytesMax + languageBytesMax + answersBytesMax + padBytes
+	plaintextBytesMax = 1 + 2 + 2*8 + 2*email.BytesMax + 4*nameBytesMax + languageBytesMax + answersBytesMax + padBytes
 )
 
-func (p *Person) texts() []*string {
-	return []*string{&p.Mail, &p.Name, &p.Language, &p.Answers.packed, &p.PreviousMail,
+// texts lists the stored texts in their order. mail and previousMail stand for the addresses.
+func (p *Person) texts(mail, previousMail *string) []*string {
+	return []*string{mail, &p.Name, &p.Language, &p.Answers.packed, previousMail,
 		&p.Billing.Name, &p.Billing.Address, &p.Billing.TaxID}
 }
 
 func (p Person) pack() []byte {
 	b := binary.LittleEndian.AppendUint16([]byte{plaintextVersion}, p.TicketVersionMin)
-	for _, text := range p.texts() {
+	for _, text := range p.texts(new(p.Mail.String()), new(p.PreviousMail.String())) {
 		b = append(binary.LittleEndian.AppendUint16(b, uint16(len(*text))), *text...)
 	}
 	size := padBytes
@@ -204,7 +176,8 @@ func unpack(b []byte) (p Person, err error) {
 	}
 	p.TicketVersionMin = binary.LittleEndian.Uint16(b[1:])
 	b = b[3:]
-	for _, text := range p.texts() {
+	var mail, previousMail string
+	for _, text := range p.texts(&mail, &previousMail) {
 		if len(b) < 2 {
 			return Person{}, errMalformed
 		}
@@ -218,5 +191,8 @@ func unpack(b []byte) (p Person, err error) {
 	if len(bytes.TrimLeft(b, "\x00")) > 0 { // only padding may follow
 		return Person{}, errMalformed
 	}
+	// An address that was stored under other rules counts as none. The order must stay usable, and staff can correct it.
+	p.Mail, _ = email.Parse(mail)
+	p.PreviousMail, _ = email.Parse(previousMail)
 	return p, nil
 }

@@ -17,6 +17,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
@@ -24,7 +25,7 @@ import (
 )
 
 var (
-	anna  = person.Person{Mail: "Anna@example.org", Name: "Anna Ångström"}
+	anna  = person.Person{Mail: email.MustParse("Anna@example.org"), Name: "Anna Ångström"}
 	event = holdfast.EventID(7)
 	hold  = holdfast.HoldID{1, 2, 3}
 )
@@ -49,8 +50,8 @@ func TestPaddingHidesTheLengthOfUsualAddresses(t *testing.T) {
 		must(t, err)
 		return len(blob)
 	}
-	short := person.Person{Mail: "a@example.org", Language: "de"}
-	long := person.Person{Mail: "annabelle.oberhuber-smith@example.org", Language: "de"}
+	short := person.Person{Mail: email.MustParse("a@example.org"), Language: "de"}
+	long := person.Person{Mail: email.MustParse("annabelle.oberhuber-smith@example.org"), Language: "de"}
 	alone := size(short)
 	if size(long) != alone {
 		t.Errorf("addresses alone take %d and %d bytes", alone, size(long))
@@ -102,7 +103,7 @@ func TestErasureMakesCiphertextsUnreadable(t *testing.T) {
 	var copies [][]byte
 	// The buyer corrects a typo, which leaves two encrypted copies for the same hold.
 	for _, mail := range []string{"ana@example.org", "anna@example.org"} {
-		blob, err := v.Encrypt(ctx, event, hold, person.Person{Mail: mail})
+		blob, err := v.Encrypt(ctx, event, hold, person.Person{Mail: email.MustParse(mail)})
 		must(t, err)
 		copies = append(copies, blob)
 	}
@@ -188,7 +189,7 @@ func TestReplaceMasterKey(t *testing.T) {
 			t.Errorf("with the same key written as %q decrypting returned %v", same, err)
 		}
 	}
-	if old.MailHash("acme", "a@b.c") != both.MailHash("acme", "a@b.c") {
+	if old.MailHash("acme", email.MustParse("a@b.c")) != both.MailHash("acme", email.MustParse("a@b.c")) {
 		t.Error("after the key rotation orders are no longer found by email address")
 	}
 	for _, bad := range []string{"", "short", line(1) + "\n" + line(1), strings.Repeat("x", 100_000)} {
@@ -202,17 +203,17 @@ func TestReplaceMasterKey(t *testing.T) {
 
 func TestContactIDDiffersByOrganization(t *testing.T) {
 	v := person.NewVault(person.RandomMasterKeys(), nil)
-	c := v.MailHash("acme", "anna@example.org")
-	if c != v.MailHash("acme", " ANNA@Example.org ") {
+	c := v.MailHash("acme", email.MustParse("anna@example.org"))
+	if c != v.MailHash("acme", email.MustParse(" ANNA@Example.org ")) {
 		t.Error("capital letters change the contact ID")
 	}
-	if c == v.MailHash("rival", "anna@example.org") || c == v.MailHash("acme", "anne@example.org") {
+	if c == v.MailHash("rival", email.MustParse("anna@example.org")) || c == v.MailHash("acme", email.MustParse("anne@example.org")) {
 		t.Error("two contacts have the same ID")
 	}
-	if v.MailHash("acme", "nobody") != (holdfast.MailHash{}) || c == (holdfast.MailHash{}) {
-		t.Error("an invalid address has a contact ID, or a valid one has none")
+	if v.MailHash("acme", email.Address{}) != (holdfast.MailHash{}) || c == (holdfast.MailHash{}) {
+		t.Error("the zero address has a contact ID, or a valid one has none")
 	}
-	if other := person.NewVault(person.RandomMasterKeys(), nil); other.MailHash("acme", "anna@example.org") == c {
+	if other := person.NewVault(person.RandomMasterKeys(), nil); other.MailHash("acme", email.MustParse("anna@example.org")) == c {
 		t.Error("the contact ID does not depend on the master key")
 	}
 }
@@ -230,7 +231,7 @@ func TestPersonIsNotPrinted(t *testing.T) {
 	if strings.Contains(out.String(), "example") || strings.Contains(out.String(), "Ångström") {
 		t.Errorf("the formatted value contains personal data: %s", out.String())
 	}
-	_, err := person.Clean(person.Person{Mail: "not an address of anna"})
+	_, err := person.Clean(person.Person{Mail: anna.Mail, Name: "anna\nanna"})
 	if !errors.Is(err, holdfast.Invalid) || strings.Contains(err.Error(), "anna") {
 		t.Errorf("the error repeats the input: %v", err)
 	}
@@ -238,19 +239,11 @@ func TestPersonIsNotPrinted(t *testing.T) {
 
 func TestCleanRefusesInvalidPersons(t *testing.T) {
 	long := strings.Repeat("x", 300)
-	for _, mail := range []string{"", "a", "@b.c", "a@", "a@b@c", "a b@c.d", "a@b\r\nBcc: c@d.e", "a@b..c", ".a@b.c", "a.@b.c", "a,b@c.d",
-		"Anna <a@b.c>", "a@-b.c", long + "@b.c", "a@" + long + ".c", "a@b.c\x00", "a\u202e@b.c"} {
-		if _, err := person.Clean(person.Person{Mail: mail}); err == nil {
-			t.Errorf("%q was accepted", mail)
-		}
-	}
-	for _, mail := range []string{"a@b", "anna+tickets@mail.example.org", "ünï@exämple.org", " a@b.c "} {
-		if p, err := person.Clean(person.Person{Mail: mail}); err != nil || p.Mail != strings.TrimSpace(mail) {
-			t.Errorf("%q was refused: %v", mail, err)
-		}
+	if _, err := person.Clean(person.Person{Name: "Anna"}); err == nil {
+		t.Error("a person without an address was accepted")
 	}
 	for _, name := range []string{long, "a\nb", "a\x00b", "a\u202eb"} {
-		if _, err := person.Clean(person.Person{Mail: "a@b.c", Name: name}); err == nil {
+		if _, err := person.Clean(person.Person{Mail: email.MustParse("a@b.c"), Name: name}); err == nil {
 			t.Errorf("name %q was accepted", name)
 		}
 	}
@@ -261,7 +254,7 @@ func TestEncryptDecryptRoundTrip(t *testing.T) {
 	hold := holdfast.HoldID{}
 	rapid.Check(t, func(t *rapid.T) {
 		p := person.Person{
-			Mail: rapid.StringN(1, 60, 64).Draw(t, "local") + "@example.org",
+			Mail: email.MustParse(rapid.StringMatching(`[a-z0-9+]{1,64}`).Draw(t, "local") + "@example.org"),
 			Name: rapid.StringN(0, 200, 200).Draw(t, "name"),
 		}
 		p, err := person.Clean(p)
@@ -296,10 +289,10 @@ func FuzzOpen(f *testing.F) {
 // Copied text may contain unusual spaces and invisible characters.
 func TestCleanAcceptsCopiedText(t *testing.T) {
 	p, err := person.Clean(person.Person{
-		Mail: "\u200banna@example.org\u00a0",
+		Mail: anna.Mail,
 		Name: "Anna\u00a0M\u202fB \U0001F469\u200d\U0001F3A4",
 	})
-	if err != nil || p.Mail != "anna@example.org" || p.Name != "Anna M B \U0001F469\u200d\U0001F3A4" {
+	if err != nil || p.Name != "Anna M B \U0001F469\u200d\U0001F3A4" {
 		t.Errorf("%q, %q, %v", p.Mail, p.Name, err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"errors"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
@@ -57,7 +58,7 @@ func (v *Vault) Encrypt(
 	ctx context.Context, event holdfast.EventID, hold holdfast.HoldID, p Person,
 ) (blob []byte, err error) {
 	clean := Clean
-	if p.Mail == "" && p != (Person{}) { // a box office customer need not give an email address
+	if p.Mail.IsZero() && p != (Person{}) { // a box office customer need not give an email address
 		clean = cleanWithoutMail
 	}
 	if p, err = clean(p); err != nil {
@@ -234,7 +235,7 @@ func (v *Vault) Lookup(
 // Client.MailOrder. The buyer's other data, such as the name and the previous address, is preserved only if c has
 // permission to read it.
 func (v *Vault) ChangeMail(
-	ctx context.Context, c *client.Client, event holdfast.EventRef, order holdfast.OrderID, mail string,
+	ctx context.Context, c *client.Client, event holdfast.EventRef, order holdfast.OrderID, mail email.Address,
 ) (contact holdfast.MailHash, err error) {
 	p, err := Clean(Person{Mail: mail})
 	if err != nil {
@@ -252,7 +253,7 @@ func (v *Vault) ChangeMail(
 	p.Answers = old.Answers
 	p.Billing = old.Billing
 	p.PreviousMail = old.Mail
-	if normalizeMail(old.Mail) == normalizeMail(p.Mail) {
+	if old.Mail == p.Mail {
 		p.PreviousMail = old.PreviousMail // a retry
 	}
 	blob, err := v.Encrypt(ctx, event.ID, order.Hold(), p)
@@ -263,15 +264,15 @@ func (v *Vault) ChangeMail(
 }
 
 // MailHash returns a keyed hash of an email address, by which its orders are found in all events of an organization. The
-// hash differs between organizations, so that a buyer cannot be tracked across them. It is zero for an invalid address.
-func (v *Vault) MailHash(organization, mail string) (contact holdfast.MailHash) {
-	if mail = normalizeMail(mail); !plausibleMail(mail) {
+// hash differs between organizations, so that a buyer cannot be tracked across them. It is zero for the zero address.
+func (v *Vault) MailHash(organization string, mail email.Address) (contact holdfast.MailHash) {
+	if mail.IsZero() {
 		return contact
 	}
 	mac := hmac.New(sha256.New, v.masterKeys.current().contactKey)
 	mac.Write(binary.LittleEndian.AppendUint32(nil, uint32(len(organization))))
 	mac.Write([]byte(organization))
-	mac.Write([]byte(mail))
+	mac.Write([]byte(mail.String()))
 	copy(contact[:], mac.Sum(nil))
 	return contact
 }

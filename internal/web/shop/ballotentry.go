@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -14,7 +15,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
-	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/internal/web/seatwish"
 	"github.com/holdfast-db/holdfast/internal/web/server"
@@ -202,7 +202,7 @@ func (s *Service) addEntrantAddress(r *server.Request, enter *command.EnterBallo
 	}
 	address, isVerified := s.cfg.SignIn.VerifiedAddress(r)
 	if !isVerified {
-		if address, err = mailer.ParseAddress(body.Mail); err != nil {
+		if address, err = email.Parse(body.Mail); err != nil {
 			return err
 		}
 	}

@@ -121,7 +121,8 @@ func (s *Service) entrantView(p *server.PageRequest, e *entrant, path string) pa
 		v.SignIn = "/signin/oidc?to=" + url.QueryEscape(path)
 	}
 	if v.Known {
-		v.Mail, _ = s.cfg.SignIn.VerifiedAddress(p.Request)
+		address, _ := s.cfg.SignIn.VerifiedAddress(p.Request)
+		v.Mail = address.String()
 	}
 	return v
 }

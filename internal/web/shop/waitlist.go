@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -117,17 +118,15 @@ func (s *Service) addToWaitlist(r *server.Request, entry *queuehttp.Entry,
 		if body.Mail == "" {
 			return response, apierror.Invalid("mail", "give an email address: your offer is sent by mail")
 		}
-		to, err := person.Clean(person.Person{Mail: body.Mail})
-		if err != nil {
+		if wish.Mail, err = email.Parse(body.Mail); err != nil {
 			return response, err
 		}
-		wish.Mail = to.Mail
 		wish.Language = r.Language().Tag
 	}
 	// A mailed offer holds seats for hours, so a made-up address must not get one.
 	verified, _ := s.cfg.SignIn.VerifiedAddress(r)
 	now := wish
-	confirm := wish.Mail != "" && mailer.NormalizeAddress(wish.Mail) != mailer.NormalizeAddress(verified)
+	confirm := !wish.Mail.IsZero() && wish.Mail != verified
 	if confirm {
 		if r.Event.Summary(s.cfg.Now()).Sale == holdfast.SaleClosed { // the shard would say so only after the mail
 			return response, &holdfast.Refusal{Outcome: holdfast.EventClosed}
@@ -135,7 +134,7 @@ func (s *Service) addToWaitlist(r *server.Request, entry *queuehttp.Entry,
 		if err := s.cfg.Mailer.LimitLinks(r, mailer.Waitlist, wish.Mail); err != nil {
 			return response, err
 		}
-		now.Mail = ""
+		now.Mail = email.Address{}
 	}
 	if hasToken || !confirm {
 		if err := s.submitWish(r, entry, now); err != nil {
@@ -189,7 +188,7 @@ func standingSection(spec *eventspec.Spec, tier *int) (section *int) {
 func (s *Service) submitWish(r *server.Request, entry *queuehttp.Entry, wish waitlistWish) (err error) {
 	join := command.JoinWaitlist{Proof: entry.EntryRef(r).Proof(), WithoutEntry: entry.TokenText == "",
 		Count: wish.Count, Tier: wish.Tier, Section: wish.Section, Wheelchair: wish.Wheelchair}
-	if wish.Mail != "" {
+	if !wish.Mail.IsZero() {
 		if wait, ok := s.waitlistJoins.Take(r.Address); !ok {
 			return r.LimitExceeded(wait, "too_many_waitlist_joins",
 				"too many requests to join the waitlist; nothing was changed: try again in a minute")

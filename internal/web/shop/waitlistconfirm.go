@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
@@ -23,14 +24,15 @@ import (
 
 // waitlistWish is a request to join the waitlist.
 type waitlistWish struct {
-	Key            []byte // the visitor's holdfast.QueueKey
-	Token          string // the visitor's queue token; empty means none
-	Mail, Language string // Mail is empty if offers are not mailed
-	Count          uint8
-	Tier           holdfast.TierIndex
-	Section        holdfast.SectionIndex
-	Wheelchair     bool  `json:",omitempty"`
-	Until          int64 // when the link expires, in Unix seconds
+	Key        []byte        // the visitor's holdfast.QueueKey
+	Token      string        // the visitor's queue token; empty means none
+	Mail       email.Address // zero if offers are not emailed
+	Language   string
+	Count      uint8
+	Tier       holdfast.TierIndex
+	Section    holdfast.SectionIndex
+	Wheelchair bool  `json:",omitempty"`
+	Until      int64 // when the link expires, in Unix seconds
 }
 
 const (

@@ -1,24 +1,31 @@
 package signin
 
-import "github.com/holdfast-db/holdfast/internal/web/server"
+import (
+	"github.com/holdfast-db/holdfast/client/email"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
 
 // CookieMail names the cookie that stores the visitor's verified mail address, encrypted.
 const CookieMail = "hf_mail"
 
 // EncryptAddress encrypts a mail address for storage in a link or cookie. Only DecryptAddress with the same account can
 // decrypt it.
-func (s *Service) EncryptAddress(a server.Account, address string) string {
-	return s.cfg.Secret.Encrypt(a.Hash[:], []byte(address))
+func (s *Service) EncryptAddress(a server.Account, address email.Address) string {
+	return s.cfg.Secret.Encrypt(a.Hash[:], []byte(address.String()))
 }
 
 // DecryptAddress reverses EncryptAddress. It returns false if the text is forged, or of another account.
-func (s *Service) DecryptAddress(a server.Account, text string) (string, bool) {
-	address, ok := s.cfg.Secret.Decrypt(a.Hash[:], text)
-	return string(address), ok
+func (s *Service) DecryptAddress(a server.Account, text string) (email.Address, bool) {
+	plain, ok := s.cfg.Secret.Decrypt(a.Hash[:], text)
+	if !ok {
+		return email.Address{}, false
+	}
+	address, err := email.Parse(string(plain))
+	return address, err == nil
 }
 
 // VerifiedAddress returns the mail address that the signed-in visitor has proved to own. ok is false if the cookie is
 // missing, or left over from a different account.
-func (s *Service) VerifiedAddress(r *server.Request) (address string, ok bool) {
+func (s *Service) VerifiedAddress(r *server.Request) (address email.Address, ok bool) {
 	return s.DecryptAddress(r.Visitor.Account, r.CookieValue(CookieMail))
 }

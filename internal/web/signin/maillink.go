@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
@@ -27,8 +28,8 @@ const mailLinkLife = 30 * time.Minute
 
 // SignInLink returns a link that signs in the owner of an email address. The link works only in the browser whose
 // cookie holds secret. It works only once, because signing in deletes that cookie.
-func (s *Service) SignInLink(address, to string, secret []byte) string {
-	a := s.NewAccount(eventspec.ByLink, mailer.NormalizeAddress(address))
+func (s *Service) SignInLink(address email.Address, to string, secret []byte) string {
+	a := s.NewAccount(eventspec.ByLink, address.String())
 	b := append(binary.LittleEndian.AppendUint64(nil, uint64(s.cfg.Now().Add(mailLinkLife).Unix())), a.Hash[:]...)
 	b = s.cfg.Secret.Keys(clustersecret.ForMailLinks, 0).Append(b, b, secret)
 	return s.cfg.PublicURL + "/signin/link?" + url.Values{
@@ -54,7 +55,7 @@ func (s *Service) MailSignInLink(r *server.Request) error {
 	if err := r.CheckCSRF(); err != nil {
 		return err
 	}
-	address, err := mailer.ParseAddress(r.PostFormValue("mail"))
+	address, err := email.Parse(r.PostFormValue("mail"))
 	if err != nil {
 		return err
 	}

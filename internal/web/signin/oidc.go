@@ -14,9 +14,9 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
-	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -83,7 +83,8 @@ func (s *Service) beginOIDC(r *server.Request) error {
 // oidcCallback handles the redirect back from the OIDC provider.
 func (s *Service) oidcCallback(r *server.Request) error {
 	var a server.Account
-	var address, to string
+	var address email.Address
+	var to string
 	err := s.Calls.Do(r.Context(), func(ctx context.Context) (err error) {
 		a, address, to, err = s.finishOIDC(ctx, r)
 		return err
@@ -100,7 +101,7 @@ func (s *Service) oidcCallback(r *server.Request) error {
 		s.staff.SignIn(r.Writer, r.Request, address)
 		return nil
 	}
-	if address != "" {
+	if !address.IsZero() {
 		r.SetCookie(CookieMail, s.EncryptAddress(a, address), server.AccountLife)
 	}
 	r.SetAccount(a)
@@ -109,7 +110,9 @@ func (s *Service) oidcCallback(r *server.Request) error {
 
 // finishOIDC completes a sign-in. It returns the account, its mail address if the provider has verified one, and the
 // URL to redirect the visitor to.
-func (s *Service) finishOIDC(ctx context.Context, r *server.Request) (a server.Account, address, to string, err error) {
+func (s *Service) finishOIDC(ctx context.Context, r *server.Request) (
+	a server.Account, address email.Address, to string, err error,
+) {
 	// The cookie holds the OAuth state, the nonce, the PKCE verifier, the expiry time and the return URL.
 	parts := strings.SplitN(string(s.cfg.Secret.OpenCookie("sign in", r.CookieValue(cookieSignIn+r.FormValue("state")))), "\n", 5)
 	var until int64
@@ -118,18 +121,18 @@ func (s *Service) finishOIDC(ctx context.Context, r *server.Request) (a server.A
 	}
 	if len(parts) != 5 || s.cfg.Now().Unix() > until ||
 		subtle.ConstantTimeCompare([]byte(r.FormValue("state")), []byte(parts[0])) != 1 {
-		return a, "", "", errSignIn
+		return a, address, "", errSignIn
 	}
 	if code := r.FormValue("error"); code != "" {
-		return a, "", "", s.oidcRefusal(&oauth2.RetrieveError{ErrorCode: code})
+		return a, address, "", s.oidcRefusal(&oauth2.RetrieveError{ErrorCode: code})
 	}
 	p, err := s.discoverOIDC(ctx)
 	if err != nil {
-		return a, "", "", err
+		return a, address, "", err
 	}
 	granted, err := p.oauth.Exchange(ctx, r.FormValue("code"), oauth2.VerifierOption(parts[2]))
 	if err != nil {
-		return a, "", "", s.oidcRefusal(err)
+		return a, address, "", s.oidcRefusal(err)
 	}
 	idToken, _ := granted.Extra("id_token").(string)
 	failures := p.failures.Load()
@@ -137,17 +140,17 @@ func (s *Service) finishOIDC(ctx context.Context, r *server.Request) (a server.A
 	// If a request to the OIDC provider failed during Verify, report an outage rather than a bad token: the token may
 	// be valid.
 	if err != nil && p.failures.Load() != failures {
-		return a, "", "", fmt.Errorf("%w: %w", errSignInUnavailable, err)
+		return a, address, "", fmt.Errorf("%w: %w", errSignInUnavailable, err)
 	}
 	if err != nil || subtle.ConstantTimeCompare([]byte(id.Nonce), []byte(parts[1])) != 1 {
-		return a, "", "", errSignIn
+		return a, address, "", errSignIn
 	}
 	var claims struct {
 		Mail     string `json:"email"`
 		Verified bool   `json:"email_verified"`
 	}
-	if err := id.Claims(&claims); err == nil && claims.Verified && len(claims.Mail) <= mailer.AddressBytesMax {
-		address = claims.Mail
+	if err := id.Claims(&claims); err == nil && claims.Verified {
+		address, _ = email.ParseVerified(claims.Mail) // a buyer's account works without an address
 	}
 	return s.NewAccount(eventspec.ByAccount, id.Issuer+"\x00"+id.Subject), address, parts[4], nil
 }

@@ -6,6 +6,8 @@ import (
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
+
+	"github.com/holdfast-db/holdfast/client/email"
 )
 
 // This file lends the OIDC provider to the organizers' staff, so that the provider needs only one redirect address.
@@ -13,8 +15,8 @@ import (
 // Staff takes over the sign-ins that are not a buyer's.
 type Staff struct {
 	ReturnTo string // a sign-in that returns to this path is for staff
-	// SignIn writes the response. address is empty unless the provider has verified it.
-	SignIn func(w http.ResponseWriter, r *http.Request, address string)
+	// SignIn writes the response. address is zero unless the provider has verified it.
+	SignIn func(w http.ResponseWriter, r *http.Request, address email.Address)
 }
 
 // AllowStaff lets staff sign in through the OIDC provider. Call it before the first request.

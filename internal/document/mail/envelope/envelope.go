@@ -1,0 +1,42 @@
+// Package envelope addresses an email: it is the only place where addresses are handed to go-mail. It imports little,
+// so that its fuzz test compiles quickly.
+package envelope
+
+import (
+	"net/mail"
+
+	gomail "github.com/wneessen/go-mail"
+
+	"github.com/holdfast-db/holdfast/client/email"
+)
+
+// A Party is a sender or a recipient.
+type Party struct {
+	Name    string // may be empty
+	Address email.Address
+}
+
+// ParseParty reads a setting such as "Tickets <tickets@example.org>". The name and the brackets are optional.
+func ParseParty(text string) (Party, error) {
+	named, err := mail.ParseAddress(text)
+	if err != nil {
+		return Party{}, err
+	}
+	address, err := email.Parse(named.Address)
+	return Party{Name: named.Name, Address: address}, err
+}
+
+// New returns a message without content, whose only SMTP recipient is exactly to.Address. replyTo may be zero.
+func New(from, to, replyTo Party) *gomail.Msg {
+	m := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
+	m.FromMailAddress(from.header())
+	m.AddToMailAddress(to.header())
+	if !replyTo.Address.IsZero() {
+		m.ReplyToMailAddress(replyTo.header())
+	}
+	return m
+}
+
+func (p Party) header() *mail.Address {
+	return &mail.Address{Name: p.Name, Address: p.Address.String()}
+}
