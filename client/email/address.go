@@ -144,6 +144,16 @@ func (a Address) IsZero() bool { return a.text == "" }
 // Domain returns the part after the @.
 func (a Address) Domain() string { return a.text[strings.IndexByte(a.text, '@')+1:] }
 
+// WithoutSubaddress removes a suffix such as "+news" from the part before the @ (RFC 5233). Some servers deliver the
+// result to another person, so use it only to count emails.
+func (a Address) WithoutSubaddress() Address {
+	local, domain, _ := strings.Cut(a.text, "@")
+	if user, _, found := strings.Cut(local, "+"); found && isLocalPart(user) {
+		return Address{user + "@" + domain}
+	}
+	return a
+}
+
 // AccessCode returns the hash that represents the address in a phase's list of invited buyers. Never change this
 // computation: stored events contain the hashes.
 func (a Address) AccessCode() holdfast.AccessCode {

@@ -72,6 +72,18 @@ func TestVerifiedAddressIsNotRepaired(t *testing.T) {
 	}
 }
 
+func TestWithoutSubaddress(t *testing.T) {
+	for address, want := range map[string]string{
+		"ada+x+y@mail.example": "ada@mail.example",
+		"ada@mail.example":     "ada@mail.example",
+		"+49@mail.example":     "+49@mail.example",
+	} {
+		if got := email.MustParse(address).WithoutSubaddress().String(); got != want {
+			t.Errorf("%s gives %s, want %s", address, got, want)
+		}
+	}
+}
+
 // Stored events contain these hashes.
 func TestAccessCodeIsStable(t *testing.T) {
 	const want = "code_fa1c4d9580b351d8546c637c5f7c745c"

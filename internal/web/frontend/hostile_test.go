@@ -349,27 +349,14 @@ func tokensLeft(limit *overload.NetworkBuckets) int {
 func TestRepeatedSuccessEarnsNoMoreTries(t *testing.T) {
 	begin := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC) // the wall clock of a new test cluster
 	g := newTestCluster(t, presaleSpec(begin))
-	box := &mailbox{}
 	g.clock.advance(time.Until(begin))
 	g.putCode("GOLD", holdfast.CodeTerms{Phase: 1})
-	s := g.serve(withMail(box))
+	s := g.serve()
 	for _, code := range strings.Fields("a b c d e f g h i j GOLD gold GOLD") {
 		newBrowser(t).form(s, "/e/evening", "/e/evening/code", url.Values{"code": {code}}).want(303)
 	}
 	if left := tokensLeft(s.codes.WrongCodes); left != 53 {
 		t.Errorf("%d tries are left after ten wrong codes and one right one, want 60 - 10 + 3", left)
-	}
-
-	b := newBrowser(t)
-	cookies := (&http.Response{Header: b.form(s, "/e/evening", "/signin/link", url.Values{"mail": {"ann@example.org"}}).header}).Cookies()
-	link, _ := url.Parse(s.base + box.link(0))
-	tokensLeft(s.mailer.UnusedLinks)
-	for range 3 {
-		b.http.Jar.SetCookies(link, cookies)
-		b.do("GET", link.String(), nil).want(303)
-	}
-	if left := tokensLeft(s.mailer.UnusedLinks); left != 3 {
-		t.Errorf("one link has earned %d more", left)
 	}
 }
 

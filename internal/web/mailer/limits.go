@@ -1,7 +1,9 @@
 package mailer
 
 import (
+	"crypto/sha256"
 	"net/netip"
+	"sync"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/email"
@@ -12,14 +14,18 @@ import (
 
 const (
 	// UnusedLinksPerHour is how many sign-in links one IP address may request per hour without anyone opening them.
-	// This keeps a bot from flooding other people's mailboxes. Each link that is opened earns a few more requests
-	// (overload.CreditTokens), so that many real visitors can share an IP address.
+	// This keeps a bot from flooding other people's mailboxes. A link that is opened stops counting, so that many real
+	// visitors can share an IP address.
 	UnusedLinksPerHour = 300
 	// mailInterval is the minimum time between mails to one address, after an initial burst of three.
 	mailInterval = 10 * time.Minute
 	// LinksPerNetworkBurst is how many links all browsers of one IP network may request for one mailbox at once.
 	// Afterwards they get three in each mailInterval: more than one browser can use up.
 	LinksPerNetworkBurst = 10
+	// sentLinksMax limits the links that a frontend remembers, and sentLinkLife is the life of the longest-lived one. A
+	// link that is forgotten still works, but counts as unused.
+	sentLinksMax = 100_000
+	sentLinkLife = time.Hour
 )
 
 // Topic separates the limits on mails, so that requests for one kind of mail never block another.
@@ -43,20 +49,25 @@ const (
 // mailKey is what a limit on mails counts.
 type mailKey struct {
 	topic        Topic
-	to           [16]byte // the hash of a mail address, or the id of an order
+	to           [16]byte // the result of mailboxOf, or the id of an order
 	network      netip.Prefix
 	browser      [32]byte
 	organization string
 }
 
+// mailboxOf returns what the limits count an address as. Most servers deliver ann+1@ and ann+2@ to one mailbox.
+func (m *Mailer) mailboxOf(address email.Address) [16]byte {
+	return m.cfg.Secret.ContactHash(address.WithoutSubaddress())
+}
+
 // AllowTo counts a mail to an address. If that is one too many, it returns false and how long to wait.
 func (m *Mailer) AllowTo(topic Topic, address email.Address) (wait time.Duration, ok bool) {
-	return m.perMailbox.Take(mailKey{topic: topic, to: m.cfg.Secret.ContactHash(address)})
+	return m.perMailbox.Take(mailKey{topic: topic, to: m.mailboxOf(address)})
 }
 
 // AllowInvitation is AllowTo for the invitations of one organization.
 func (m *Mailer) AllowInvitation(organization string, address email.Address) (wait time.Duration, ok bool) {
-	return m.perMailbox.Take(mailKey{topic: invitation, to: m.cfg.Secret.ContactHash(address), organization: organization})
+	return m.perMailbox.Take(mailKey{topic: invitation, to: m.mailboxOf(address), organization: organization})
 }
 
 // AllowAbout is AllowTo for the mails about an order, whatever their address.
@@ -68,7 +79,7 @@ func (m *Mailer) AllowAbout(topic Topic, order holdfast.OrderID) (wait time.Dura
 // and those of the ticket.
 func (m *Mailer) AllowOffer(from netip.Addr, address email.Address, order holdfast.OrderID,
 	t holdfast.Ticket) (wait time.Duration, ok bool) {
-	ofNetwork := mailKey{topic: transfer, to: m.cfg.Secret.ContactHash(address), network: overload.Widest(from)}
+	ofNetwork := mailKey{topic: transfer, to: m.mailboxOf(address), network: overload.Widest(from)}
 	if wait, ok := m.linksPerNetwork.Take(ofNetwork); !ok {
 		return wait, false
 	}
@@ -83,7 +94,7 @@ func (m *Mailer) LimitLinks(r *server.Request, topic Topic, address email.Addres
 		return r.LimitExceeded(wait, "too_many_links",
 			"many links were sent for people on your network who did not open them; try again later")
 	}
-	ofNetwork := mailKey{topic: topic, to: m.cfg.Secret.ContactHash(address), network: overload.Widest(r.Address)}
+	ofNetwork := mailKey{topic: topic, to: m.mailboxOf(address), network: overload.Widest(r.Address)}
 	ofBrowser := ofNetwork
 	ofBrowser.browser = r.Visitor.Secret
 	wait, ok := m.perMailbox.Take(ofBrowser)
@@ -96,7 +107,18 @@ func (m *Mailer) LimitLinks(r *server.Request, topic Topic, address email.Addres
 	return nil
 }
 
-// LinkOpened lets the visitor's network ask for a few more links. mailbox is a hash of the address that got the link.
-func (m *Mailer) LinkOpened(r *server.Request, mailbox [16]byte) {
-	m.openedLinks.Grant(r.Address, mailbox)
+// LinkSent remembers that LimitLinks has counted a link or a code against the visitor's network. link is any text that
+// identifies it, such as its token.
+func (m *Mailer) LinkSent(r *server.Request, link string) {
+	network := r.Address
+	giveBack := sync.OnceFunc(func() { m.UnusedLinks.Credit(network, 1) })
+	m.sentLinks.Set(sha256.Sum256([]byte(link)), giveBack, sentLinkLife)
+}
+
+// LinkOpened gives back what a link has cost, to the network that asked for it. A bot can open links for any number of
+// its own addresses, so it must never get more: a link counts once, and only at the frontend that has sent it.
+func (m *Mailer) LinkOpened(link string) {
+	if giveBack, ok := m.sentLinks.Get(sha256.Sum256([]byte(link))); ok {
+		giveBack()
+	}
 }

@@ -4,6 +4,7 @@ package mailer
 
 import (
 	"context"
+	"crypto/sha256"
 	"log/slog"
 	"net/http"
 	"sync"
@@ -14,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
@@ -39,8 +41,9 @@ type Mailer struct {
 	// Calls limits the requests that wait for the mail server.
 	Calls *overload.ServiceLimiter
 	// UnusedLinks limits, for each client network, the links that are mailed but not opened.
-	UnusedLinks     *overload.NetworkBuckets
-	openedLinks     *overload.Credits
+	UnusedLinks *overload.NetworkBuckets
+	// sentLinks has, by the hash of a link, the function that gives its cost back.
+	sentLinks       cache.Cache[[sha256.Size]byte, func()]
 	perMailbox      *overload.Buckets[mailKey] // mails to one address, or about one order
 	linksPerNetwork *overload.Buckets[mailKey] // see LimitLinks
 }
@@ -78,7 +81,7 @@ func New(cfg Config) *Mailer {
 			ErrBusy:  errMailUnavailable,
 		},
 		UnusedLinks:     unusedLinks,
-		openedLinks:     overload.NewCredits(unusedLinks),
+		sentLinks:       cache.Cache[[sha256.Size]byte, func()]{Max: sentLinksMax},
 		perMailbox:      overload.NewBuckets[mailKey](1/mailInterval.Seconds(), 3),
 		linksPerNetwork: overload.NewBuckets[mailKey](3/mailInterval.Seconds(), LinksPerNetworkBurst),
 	}

@@ -80,6 +80,7 @@ func (s *Service) mailCode(r *server.Request, link ticketLink, typed string) err
 	letter.Paragraphs = []string{l.Text("Enter this code to pass on or return your tickets. It works for 30 minutes.")}
 	letter.Code = s.cfg.Secret.VerificationCode(codeSubject(r, link), s.cfg.Now())
 	letter.Footnote = l.Text("Do not tell it to anyone. If you did not ask for it, someone else has the link to your tickets.")
+	s.cfg.Mailer.LinkSent(r, string(codeSubject(r, link)))
 	return s.cfg.Mailer.SendNow(r, address, letter)
 }
 
@@ -192,6 +193,6 @@ func (s *Service) verifyForm(r *server.Request, link ticketLink) error {
 		return s.writeVerify(r, link, page.VerifyView{Sent: true, Errors: wrong})
 	}
 	r.SetCookie(cookieCode, strings.ReplaceAll(code, " ", ""), clustersecret.VerificationLife)
-	s.cfg.Mailer.LinkOpened(r, link.order.ID)
+	s.cfg.Mailer.LinkOpened(string(codeSubject(r, link)))
 	return r.SeeOther(afterVerifying(r, link))
 }

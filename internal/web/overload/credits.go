@@ -6,9 +6,9 @@ import (
 )
 
 const (
-	// CreditTokens is how many extra tries an IP address earns for a valid code, a paid order or an opened sign-in link.
+	// CreditTokens is how many extra tries an IP address earns for a valid code or a paid order.
 	CreditTokens = 3
-	// creditInterval limits how often the same code or mailbox can earn an IP address extra tries: once per interval.
+	// creditInterval limits how often the same code can earn an IP address extra tries: once per interval.
 	creditInterval = time.Hour
 )
 
@@ -24,7 +24,7 @@ func NewCredits(limit *NetworkBuckets) *Credits {
 }
 
 // Grant rewards a success, such as a valid code, with CreditTokens more tries for the visitor's network. The key
-// identifies the code or mailbox. A recently used key earns nothing, so that a bot cannot gain tries by repeating one
+// identifies the code. A recently used key earns nothing, so that a bot cannot gain tries by repeating one
 // success.
 func (c *Credits) Grant(from netip.Addr, key [16]byte) {
 	if _, first := c.recent.Take(key); first {

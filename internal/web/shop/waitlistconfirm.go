@@ -56,12 +56,13 @@ func (s *Service) mailWaitlistLink(r *server.Request, wish waitlistWish) error {
 	l := r.Language()
 	letter := s.cfg.Mailer.Letter(r)
 	title := letter.Brand.Text(l, r.Event.Spec().Title)
-	link := s.cfg.PublicURL + "/e/" + url.PathEscape(r.Event.Ref.Name) + "/waitlist?" + WaitlistLinkField + "=" +
-		s.cfg.Secret.Encrypt(waitlistLinkPurpose(r), plain)
+	token := s.cfg.Secret.Encrypt(waitlistLinkPurpose(r), plain)
+	link := s.cfg.PublicURL + "/e/" + url.PathEscape(r.Event.Ref.Name) + "/waitlist?" + WaitlistLinkField + "=" + token
 	letter.Subject = l.Text("Confirm your address for the waitlist")
 	letter.Paragraphs = []string{l.Text("Open this link to get offers for {title} from the waitlist:", "title", title)}
 	letter.Buttons = []brand.Link{{Text: l.Text("Join the waitlist"), URL: link}}
 	letter.Footnote = l.Text("It works for one hour, on any device. If you did not ask for it, ignore it.")
+	s.cfg.Mailer.LinkSent(r, token)
 	return s.cfg.Mailer.SendNow(r, wish.Mail, letter)
 }
 
@@ -91,7 +92,7 @@ func (s *Service) confirmWaitlistForm(p *server.PageRequest) error {
 	case err != nil:
 		return p.RedirectError(err, "/waitlist")
 	}
-	s.cfg.Mailer.LinkOpened(p.Request, s.cfg.Secret.ContactHash(wish.Mail))
+	s.cfg.Mailer.LinkOpened(p.PostFormValue(WaitlistLinkField))
 	p.SetCookie(waitlistCookie(p.Request), s.cfg.Secret.Encrypt(waitlistCookiePurpose(p.Request), wish.Key), server.VisitorLife)
 	p.SetNotice(page.NoticeSuccess,
 		p.Locale.Text("You're on the waitlist. We email you when tickets are available for you."))

@@ -49,6 +49,9 @@ func linkSecret(r *server.Request) []byte {
 	return secret[:]
 }
 
+// linkName identifies the sign-in links of one browser to one account.
+func linkName(a server.Account, secret []byte) string { return string(a.Hash[:]) + string(secret) }
+
 // MailSignInLink mails a sign-in link. The response is the same for every address, so it does not reveal who is a
 // customer.
 func (s *Service) MailSignInLink(r *server.Request) error {
@@ -83,6 +86,7 @@ func (s *Service) MailSignInLink(r *server.Request) error {
 	if err := s.cfg.Mailer.SendNow(r, address, letter); err != nil {
 		return err
 	}
+	s.cfg.Mailer.LinkSent(r, linkName(s.NewAccount(eventspec.ByLink, address.String()), secret))
 	r.SetCookie(CookieLink, base64.RawURLEncoding.EncodeToString(secret), mailLinkLife)
 	r.SetNotice(page.NoticeInfo,
 		r.Language().Text("We have sent you a link. Open it in this browser within 30 minutes."))
@@ -127,7 +131,7 @@ func (s *Service) signInByLink(r *server.Request) error {
 		r.SetCookie(CookieMail, r.FormValue("m"), server.AccountLife)
 	}
 	r.DropCookie(CookieLink)
-	s.cfg.Mailer.LinkOpened(r, [16]byte(a.Hash[:]))
+	s.cfg.Mailer.LinkOpened(linkName(a, linkSecret(r)))
 	r.SetAccount(a)
 	return r.SeeOther(to)
 }

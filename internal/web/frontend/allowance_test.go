@@ -1,0 +1,74 @@
+package frontend
+
+import (
+	"fmt"
+	"net/url"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/internal/web/shop"
+)
+
+func TestSubaddressesShareTheLimitOfTheirMailbox(t *testing.T) {
+	box := &mailbox{}
+	s := newTestCluster(t, hallSpec("evening")).serve(withoutLimits, withMail(box), withPersons)
+	b := newBrowser(t)
+	for n := range 5 {
+		b.askForLink(s, fmt.Sprintf("ada+%d@mail.example", n))
+	}
+	const want = "ada+0@mail.example ada+1@mail.example ada+2@mail.example"
+	if got := strings.Join(box.recipients(), " "); got != want {
+		t.Errorf("emails went to %s, want %s", got, want)
+	}
+}
+
+// Using a link or a code gives back the one email that it has cost, so that many visitors can share a network. It gives
+// no more, however often and at whichever frontend it is used.
+func TestOpenedLinkEarnsNoEmailsToOthers(t *testing.T) {
+	// Each flow requests an email, and returns a function that uses it at a frontend.
+	for name, flow := range map[string]func(*handoverShop, *browser) func(*testFrontend){
+		"sign-in": func(w *handoverShop, b *browser) func(*testFrontend) {
+			b.askForLink(w.s, "bot@example.org")
+			site, _ := url.Parse(w.s.base)
+			cookies := b.http.Jar.Cookies(site)
+			return func(s *testFrontend) {
+				for _, cookie := range cookies {
+					b.setCookie(s, cookie)
+				}
+				b.get(s, w.found.link(0)).want(303)
+			}
+		},
+		"waitlist": func(w *handoverShop, b *browser) func(*testFrontend) {
+			b.get(w.s, "/find")
+			join := shop.JoinWaitlistRequest{Count: 1, Mail: "bot@example.org"}
+			b.api(w.s, "POST", "/api/v1/events/"+w.s.g.event.Name+"/waitlist", join).want(200)
+			path, token, _ := strings.Cut(w.found.link(0), "?"+shop.WaitlistLinkField+"=")
+			return func(s *testFrontend) {
+				b.form(s, "/find", path, url.Values{shop.WaitlistLinkField: {token}}).want(303)
+			}
+		},
+		"confirmation code": func(w *handoverShop, b *browser) func(*testFrontend) {
+			path := below(w.link, "/verify")
+			b.form(w.s, "/find", path, url.Values{"mail": {"ann@example.org"}}).want(200)
+			code := regexp.MustCompile(`Your code is (\S+)`).FindStringSubmatch(w.found.all()[0])[1]
+			return func(s *testFrontend) {
+				b.form(s, "/find", path, url.Values{"action": {"code"}, "code": {code}}).want(303)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newHandoverShopOf(t, floorSpec(1), oneGeneralTicket) // sold out, for the waitlist
+			other := w.s.g.serve(withMail(w.found), func(c *Config) { c.Persons = w.vault })
+			use := flow(w, newBrowser(t))
+			for s, want := range map[*testFrontend]int{w.s: 1, other: 0} {
+				tokensLeft(s.mailer.UnusedLinks)
+				use(s)
+				use(s)
+				if got := tokensLeft(s.mailer.UnusedLinks); got != want {
+					t.Errorf("at the frontend that sent it (%t), the email has earned %d more, want %d", s == w.s, got, want)
+				}
+			}
+		})
+	}
+}
