@@ -284,6 +284,10 @@ func (c *cluster) checkReplicas(shard holdfast.ShardID) {
 		if sum != first {
 			c.t.Errorf("shard %d: node %d differs at %d", shard, i+1, at.Index)
 		}
+		c.await("the node serves stale reads", func() bool {
+			_, err := n.Read(ctx, shard, true, func(*fsm.Machine) {})
+			return err == nil
+		})
 		if _, err := n.Read(ctx, shard, true, func(m *fsm.Machine) {
 			for _, v := range m.Check() {
 				c.t.Errorf("node %d: %v", i+1, v)

@@ -36,7 +36,8 @@
 //   - With any other error: its commands were not executed.
 //
 // Read sees every command that was acknowledged before the call. To ensure this, it waits until an entry that was
-// packed after the call has been applied. A caller that accepts stale data skips this wait (read.go).
+// packed after the call has been applied. A caller that accepts stale data skips this wait (read.go). CatchUp makes
+// any replica current, so that a stale read can be trusted (catchup.go).
 //
 // Watch streams an event's changes, and works on any replica. A watcher that falls too far behind gets the full current
 // state instead of the changes that it missed (watch.go).

@@ -60,6 +60,7 @@ type group struct {
 	leaderState   leaderState
 	futures       pendingFutures
 	heartbeats    heartbeats
+	catchUps      catchUps
 	lastInstalled installedSnapshot
 
 	leadershipChanges chan bool            // Raft sends true when this node is elected, false when it steps down
@@ -72,7 +73,6 @@ type group struct {
 
 	reloadMu     sync.Mutex  // serialises calls of reloadRaftConfig
 	snapshotting atomic.Bool // true while a snapshot is being taken; shown in status reports
-	filled       atomic.Bool // see checkFilled
 
 	stopping     atomic.Bool   // stop was called
 	stopped      chan struct{} // closed once stop has told Raft to shut down

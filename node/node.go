@@ -141,12 +141,12 @@ func (n *Node) snapshotDelayPercent() int {
 	return slices.Index(n.cfg.Peers, n.cfg.RaftAddress) * 100 / len(n.cfg.Peers)
 }
 
-// mayLackShard reports whether a shard that this node has not opened may exist all the same. A new member learns of
-// added shards from the directory, and until then must not tell clients that their shard is gone.
+// mayLackShard reports whether a shard that this node has not opened may exist all the same. A member learns of added
+// shards from the directory, so it denies a shard only after its replica of the directory has caught up.
 func (n *Node) mayLackShard(id holdfast.ShardID) bool {
 	dir := n.shards()[holdfast.Directory].currentGroup()
 	lacks := true
-	if dir != nil && dir.checkFilled() == nil {
+	if dir != nil && dir.catchUp(n.ctx) == nil {
 		// withMachine fails only if the directory has halted on this node, which then cannot tell.
 		_, _ = dir.applier.withMachine(func(m machine) { lacks = int(id) <= int(m.(directoryMachine).Shards()) })
 	}

@@ -322,6 +322,13 @@ func (p *proposer) isServing() bool {
 	return p.serving
 }
 
+// servingTerm returns the Raft term in which this node serves as leader, or false if it does not.
+func (p *proposer) servingTerm() (term uint64, serving bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.term, p.serving
+}
+
 // servingEpoch returns a number that identifies this node's current period as leader, or an error if it is not serving
 // as leader. If two calls return the same number, the node has served without interruption in between.
 func (p *proposer) servingEpoch() (uint64, error) {

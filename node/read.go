@@ -3,7 +3,6 @@ package node
 import (
 	"cmp"
 	"context"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -19,7 +18,8 @@ import (
 
 // Read calls read with the state machine of a shard that stores events. The callback must be quick, because it blocks
 // the shard, and must not keep the machine. If allowStale is false, the read is linearizable: only the leader answers,
-// and the state includes everything that was acknowledged before the call. Otherwise any member answers at once.
+// and the state includes everything that was acknowledged before the call. Otherwise any member answers at once, if
+// it has caught up since it started.
 func (n *Node) Read(
 	ctx context.Context, shard holdfast.ShardID, allowStale bool, read func(*fsm.Machine),
 ) (holdfast.LogPosition, error) {
@@ -93,7 +93,7 @@ func (n *Node) read(
 		if _, err := g.linearize(ctx); err != nil {
 			return holdfast.LogPosition{}, err
 		}
-	} else if err := g.checkFilled(); err != nil {
+	} else if err := g.checkCaughtUpOnce(); err != nil {
 		return holdfast.LogPosition{}, err
 	}
 	ok := false
@@ -243,29 +243,6 @@ func (g *group) awaitEntry(ctx context.Context, c <-chan error) error {
 			Err:     ctx.Err(),
 		}
 	}
-}
-
-// checkFilled refuses stale reads and watches on a new member until it has caught up once. Clients learn of it at once,
-// and its empty state would tell buyers that their event or order does not exist.
-func (g *group) checkFilled() error {
-	if g.filled.Load() {
-		return nil
-	}
-	servers := g.servers()
-	if i := slices.IndexFunc(servers, func(s raft.Server) bool { return string(s.ID) == g.nodeID }); i >= 0 {
-		commit := g.raft.CommitIndex()
-		at, err := g.applier.withMachine(func(machine) {})
-		if err != nil {
-			return err
-		}
-		if servers[i].Suffrage == raft.Voter ||
-			at.Index > 0 && commit > 0 && g.raft.AppliedIndex() >= commit &&
-				at.Index+caughtUpLagMax >= g.raft.LastIndex() {
-			g.filled.Store(true)
-			return nil
-		}
-	}
-	return g.unavailableError("this member is new, and has not caught up yet", nil)
 }
 
 // withStaleness returns the log position with Stale set to the time since this replica last heard from the leader.

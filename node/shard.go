@@ -82,6 +82,7 @@ func (n *Node) newGroup(s *shard) *group {
 		requestRestart:    func(reason string) { trySend(s.restartRequests, reason) },
 		onApplied:         func() { n.entriesApplied(s.id) },
 
+		catchUps:          catchUps{requests: make(chan chan<- readIndexAnswer)},
 		leadershipChanges: make(chan bool, 4),
 		wakeLeaderTasks:   make(chan struct{}, 1),
 		steppedDown:       make(chan struct{}, 1),
@@ -172,6 +173,8 @@ func (g *group) start() (err error) {
 	g.goroutines.Go(func() { g.runLeaderTasks(ctx) })
 	g.goroutines.Go(func() { g.runElectionTimer(ctx) })
 	g.goroutines.Go(func() { g.takeSnapshots(ctx) })
+	g.goroutines.Go(func() { g.askForReadIndexes(ctx) })
+	g.goroutines.Go(func() { g.keepCaughtUp(ctx) })
 	if g.shard != holdfast.Directory {
 		g.goroutines.Go(func() { g.keepColdFiles(ctx) })
 		g.goroutines.Go(func() { g.runOffloads(ctx) })

@@ -82,14 +82,14 @@ type MemberStatus struct {
 }
 
 // Ready reports whether the node can serve requests. It must belong to a cluster and, for every shard, either be the
-// active leader or be in contact with the leader.
+// active leader, or be in contact with the leader and have caught up since it started.
 func (n *Node) Ready() bool {
 	if n.storage.Identity().Cluster == "" || n.storage.Failed() != nil {
 		return false
 	}
 	for _, s := range n.shards() {
 		g := s.currentGroup()
-		if g == nil || g.applier.haltErr.Load() != nil {
+		if g == nil || g.applier.haltErr.Load() != nil || g.checkCaughtUpOnce() != nil {
 			return false
 		}
 		_, leader := g.raft.LeaderWithID()

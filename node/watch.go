@@ -24,7 +24,7 @@ func (n *Node) Watch(
 	if err != nil {
 		return err
 	}
-	if err := g.checkFilled(); err != nil {
+	if err := g.checkCaughtUpOnce(); err != nil {
 		return err
 	}
 	w := &watcher{group: g, event: event, send: send}

@@ -186,7 +186,7 @@ func (r *reading) takings(c *query.Call, q query.TakingsRequest) (_ view.Takings
 // watch sends an event's changes until the client disconnects or the server closes. The node never waits for a slow
 // client: it combines the changes that the client has not received yet.
 func (r *reading) watch(c *query.Call, q query.WatchRequest, send func(holdfast.Changes) error) error {
-	if !c.Stale { // the client asks this way when a follower does not know the event yet
+	if !c.Stale {
 		if _, _, err := r.node.Linearize(r.ctx, c.Shard); err != nil {
 			return err
 		}

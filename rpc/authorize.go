@@ -30,26 +30,43 @@ func callerOf(ctx context.Context) (permission.Caller, bool) {
 }
 
 // authorize checks that the caller may use the method. The returned context carries the caller, for callerOf.
-func (s *Server) authorize(ctx context.Context, method string) (_ context.Context, err error) {
+func (s *Server) authorize(ctx context.Context, method string) (context.Context, error) {
 	program, hasCertificate := identity.PeerOf(ctx)
 	hasToken := len(metadata.ValueFromIncomingContext(ctx, "authorization")) > 0
 	if !hasCertificate && !hasToken {
 		return ctx, nil
 	}
-	caller := permission.Caller{Program: program}
-	if hasToken {
-		if caller.User, err = s.currentUser(ctx); err != nil {
-			return ctx, err
-		}
+	caller, err := s.permit(ctx, permission.Caller{Program: program}, hasToken, func(caller permission.Caller) error {
+		return permission.CheckMethod(caller, method)
+	})
+	return context.WithValue(ctx, callerKey{}, caller), err
+}
+
+// permit returns an error unless check allows the caller. If the caller acts for a user, check and the result get the
+// user's current role, and a refusal is confirmed, because the role may have been given a moment ago.
+func (s *Server) permit(
+	ctx context.Context, caller permission.Caller, asUser bool, check func(permission.Caller) error,
+) (permission.Caller, error) {
+	if !asUser {
+		return caller, check(caller)
 	}
-	return context.WithValue(ctx, callerKey{}, caller), permission.CheckMethod(caller, method)
+	token, err := s.verifyToken(ctx) // first, so that a forged token costs the leader nothing
+	if err != nil {
+		return caller, err
+	}
+	err = s.confirmRefusal(ctx, func() (err error) {
+		if caller.User, err = s.userOf(ctx, token); err != nil {
+			return err
+		}
+		return check(caller)
+	}, holdfast.Directory)
+	return caller, err
 }
 
 const (
-	// directoryAgeMax is for how long a node that hears nothing from the directory's leader goes on serving users.
-	directoryAgeMax = 10 * time.Second
-	// newUserDelay is how long it may take until every replica of the directory has a new user.
-	newUserDelay = 3 * time.Second
+	// directoryLagMax is how far behind a node's replica of the directory may be while the node serves users. So it is
+	// also how long a node that is cut off may accept a user who was removed.
+	directoryLagMax = 10 * time.Second
 	// streamCheckInterval is how often the user of an open stream is checked again.
 	streamCheckInterval = time.Second
 )
@@ -57,12 +74,8 @@ const (
 // errTokenInvalid is the cause of errors for a token that is forged, expired, or signed with a revoked certificate.
 var errTokenInvalid = errors.New("sign in again")
 
-// currentUser verifies the call's user token, and returns its user with the role that this node's replica of the
-// directory has now. That takes no round trip, and programs that act for themselves never get here.
-func (s *Server) currentUser(ctx context.Context) (holdfast.User, error) {
-	fail := func(kind holdfast.Kind, cause error, message string) (holdfast.User, error) {
-		return holdfast.User{}, &holdfast.Error{Kind: kind, Op: "authorize", Message: message, Err: cause}
-	}
+// verifyToken returns the content of the call's user token.
+func (s *Server) verifyToken(ctx context.Context) (identity.UserToken, error) {
 	text := strings.TrimPrefix(metadata.ValueFromIncomingContext(ctx, "authorization")[0], "Bearer ")
 	read := identity.ReadUnsignedUserToken
 	if s.identity != nil {
@@ -70,24 +83,37 @@ func (s *Server) currentUser(ctx context.Context) (holdfast.User, error) {
 	}
 	token, err := read(text)
 	if err != nil {
-		return fail(holdfast.Denied, errTokenInvalid,
-			"the user token is not valid ("+err.Error()+"); nothing was changed")
+		return token, &holdfast.Error{Kind: holdfast.Denied, Op: "authorize", Err: errTokenInvalid,
+			Message: "the user token is not valid (" + err.Error() + "); nothing was changed"}
+	}
+	return token, nil
+}
+
+// userOf returns a token's user with the role that this node's replica of the directory has now. That takes no round
+// trip unless the replica is too old.
+func (s *Server) userOf(ctx context.Context, token identity.UserToken) (holdfast.User, error) {
+	if err := s.node.CatchUpIfOlder(ctx, holdfast.Directory, directoryLagMax); err != nil {
+		return holdfast.User{}, err
 	}
 	user := holdfast.User{Organization: token.Organization, Mail: token.Mail}
-	at, err := s.node.ReadDirectory(ctx, true, func(m *directory.Machine) {
+	_, err := s.node.ReadDirectory(ctx, true, func(m *directory.Machine) {
 		user.Role = m.Role(user.Organization, user.Mail)
 	})
-	switch {
-	case err != nil:
-		return holdfast.User{}, err
-	case at.Stale < 0 || at.Stale > directoryAgeMax,
-		user.Role == holdfast.NoRole && !s.node.IsLeader(holdfast.Directory) && time.Since(token.IssuedAt) < newUserDelay:
-		return fail(holdfast.Unavailable, nil,
-			"this node may not know your current role; nothing was changed: try again")
-	case user.Role == holdfast.NoRole:
-		return fail(holdfast.Denied, nil, user.Mail+" has no role in "+user.Organization+"; nothing was changed")
+	if err == nil && user.Role == holdfast.NoRole {
+		err = &holdfast.Error{Kind: holdfast.Denied, Op: "authorize",
+			Message: user.Mail + " has no role in " + user.Organization + "; nothing was changed"}
 	}
-	return user, nil
+	return user, err
+}
+
+// hasAccess reports whether the call's token is still valid, and its user still has the same role.
+func (s *Server) hasAccess(ctx context.Context, user holdfast.User) bool {
+	token, err := s.verifyToken(ctx)
+	if err != nil {
+		return false
+	}
+	now, err := s.userOf(ctx, token)
+	return err == nil && now == user
 }
 
 // errAccessChanged ends a user's stream. The client opens a new one, with its latest token, and so learns what it may do
@@ -102,7 +128,7 @@ func (s *Server) endWithAccess(ctx context.Context, user holdfast.User) (_ conte
 	var checking sync.WaitGroup
 	checking.Go(func() {
 		for range timing.Ticks(ctx, streamCheckInterval) {
-			if now, err := s.currentUser(ctx); err != nil || now != user {
+			if !s.hasAccess(ctx, user) {
 				cancel(errAccessChanged)
 			}
 		}
@@ -113,21 +139,18 @@ func (s *Server) endWithAccess(ctx context.Context, user holdfast.User) (_ conte
 	}
 }
 
-// organizationOf looks up the organization that owns an event. The owner never changes, so a stale read is safe. Only
-// if that does not find the event does it make a linearizable read.
+// organizationOf looks up the organization that owns an event. The owner never changes, so a stale read is safe.
 func (s *Server) organizationOf(ctx context.Context, event holdfast.EventID) (string, error) {
 	var assignment directory.Assignment
-	found := false
-	for _, stale := range []bool{true, false} {
-		_, err := s.node.ReadDirectory(ctx, stale, func(m *directory.Machine) { assignment, found = m.ByID(event) })
-		if err != nil {
-			return "", err
+	err := s.confirmRefusal(ctx, func() error {
+		found := false
+		_, err := s.node.ReadDirectory(ctx, true, func(m *directory.Machine) { assignment, found = m.ByID(event) })
+		if err == nil && !found {
+			err = &holdfast.Error{Kind: holdfast.NotFound, Field: "event", Message: event.String() + " does not exist"}
 		}
-		if found {
-			return assignment.Organization, nil
-		}
-	}
-	return "", &holdfast.Error{Kind: holdfast.NotFound, Field: "event", Message: event.String() + " does not exist"}
+		return err
+	}, holdfast.Directory)
+	return assignment.Organization, err
 }
 
 // authorizedStream is a gRPC stream whose context carries the caller.

@@ -61,15 +61,13 @@ func (c *claims) submitToNode(
 	omitAuthor := summary.AllFromBuyers && !summary.AnyNewAddress
 	caller, authenticated := callerOf(ctx)
 	if authenticated {
-		if caller.User.Role != holdfast.NoRole { // a stream outlasts the check at its start
-			if caller.User, err = c.currentUser(ctx); errors.Is(err, errTokenInvalid) {
-				return errAccessChanged
-			} else if err != nil {
-				return err
-			}
-		}
 		organizationOf := func(event holdfast.EventID) (string, error) { return c.organizationOf(ctx, event) }
-		if err := permission.CheckBatch(caller, decoder, batch.GetCommands(), organizationOf); err != nil {
+		caller, err = c.permit(ctx, caller, caller.User.Role != holdfast.NoRole, func(caller permission.Caller) error {
+			return permission.CheckBatch(caller, decoder, batch.GetCommands(), organizationOf)
+		})
+		if errors.Is(err, errTokenInvalid) { // a stream outlasts the check at its start
+			return errAccessChanged
+		} else if err != nil {
 			return err
 		}
 		author = caller.String()
@@ -78,7 +76,9 @@ func (c *claims) submitToNode(
 		omitAuthor = omitAuthor && !(summary.AnyAudited && caller.IsStaff())
 	}
 	if summary.AnyNames {
-		if err := c.checkNames(ctx, holdfast.ShardID(batch.GetShard()), batch.GetCommands()); err != nil {
+		shard := holdfast.ShardID(batch.GetShard())
+		check := func() error { return c.checkNames(ctx, shard, batch.GetCommands()) }
+		if err := c.confirmRefusal(ctx, check, holdfast.Directory, shard); err != nil {
 			return err
 		}
 	}

@@ -14,7 +14,7 @@ import (
 
 // The directory and a shard each store an event's name, show and organization, and neither can see the other.
 // A shard never lets them change. This file keeps them equal when an event is created, and when its name is freed.
-// It reads this node's replicas, which may lag; what it looks for never changes back, so a lag only causes a retry.
+// It reads this node's replicas, which may lag; what it looks for never changes back, so a lag lets nothing wrong pass.
 
 // checkNames returns an error if a command of the batch would make the directory and a shard disagree about an event.
 func (s *Server) checkNames(ctx context.Context, shard holdfast.ShardID, batch []byte) error {

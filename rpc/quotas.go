@@ -61,7 +61,8 @@ func (s *Server) checkQuotas(ctx context.Context, user holdfast.User, batch []by
 		select {
 		case m.changing <- struct{}{}:
 			entered = append(entered, m)
-			err = s.checkChanges(ctx, user, name, changes[name])
+			check := func() error { return s.checkChanges(ctx, user, name, changes[name]) }
+			err = s.confirmRefusal(ctx, check, s.shardsOf(ctx, name)...)
 		case <-ctx.Done():
 			err = ctx.Err()
 		}
@@ -71,6 +72,22 @@ func (s *Server) checkQuotas(ctx context.Context, user holdfast.User, batch []by
 		}
 	}
 	return release, nil
+}
+
+// shardsOf returns the shards that checkChanges reads for an organization: the directory, and those of its events.
+func (s *Server) shardsOf(ctx context.Context, name string) []holdfast.ShardID {
+	shards := []holdfast.ShardID{holdfast.Directory}
+	events, _, err := s.node.Catalog(ctx, true)
+	if err != nil {
+		return shards // checkChanges reports the error
+	}
+	inMemory, _ := events.InMemory(name)
+	for _, e := range inMemory {
+		if !slices.Contains(shards, e.Shard) {
+			shards = append(shards, e.Shard)
+		}
+	}
+	return shards
 }
 
 // bytesPerCommand is the size at which a command counts as one more against the quota of commands.

@@ -54,6 +54,7 @@ func (s *reads) GetMany(ctx context.Context, req *api.ReadRequests) (_ *api.Read
 			return nil, err
 		}
 	}
+	ctx = withSharedCatchUps(ctx)
 	answers := make([]*api.ReadAnswer, len(all))
 	for i, one := range all {
 		code := codes.OK
@@ -98,7 +99,11 @@ func (s *Server) serveRead(ctx context.Context, req *api.ReadRequest, streamed b
 	pagePacer := pace.Pacer{}
 	searchPacer := pace.Pacer{Limit: time.Second}
 	c.Pause = searchPacer.Step
-	return r.answer(c, func(answer any) error {
+	respond := r.answer
+	if c.Stale {
+		respond = r.answerStale
+	}
+	return respond(c, func(answer any) error {
 		if c.Is(query.Paged) && ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -123,8 +128,11 @@ func (s *Server) authorizeRead(ctx context.Context, req *api.ReadRequest, stream
 		return refuse("read", "this member knows no read %.64q: it may run an older build", req.GetRead())
 	}
 	if caller, ok := callerOf(ctx); ok {
-		if err := permission.CheckRead(caller, c.Row); err != nil {
-			return nil, err
+		check := func(caller permission.Caller) error { return permission.CheckRead(caller, c.Row) }
+		if check(caller) != nil { // otherwise the role that authorize has found is enough
+			if caller, err = s.permit(ctx, caller, caller.User.Role != holdfast.NoRole, check); err != nil {
+				return nil, err
+			}
 		}
 		c.User = caller.User
 		c.Role = caller.Role()

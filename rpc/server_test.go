@@ -278,29 +278,14 @@ func TestStatusOfNode(t *testing.T) {
 	})
 }
 
-// laggingStream makes a stale read ask for an event that does not exist. The answer is that of a follower which has not
-// yet heard of a new event.
-type laggingStream struct{ grpc.ClientStream }
-
-func (s laggingStream) SendMsg(m any) error {
-	if read, ok := m.(*api.ReadRequest); ok && read.GetConsistency() == api.Consistency_STALE {
-		read.Event++
-	}
-	return s.ClientStream.SendMsg(m)
-}
-
-func TestWatchFindsAnEventThatFollowersDoNotKnowYet(t *testing.T) {
+func TestWatchOfAnUnknownEventEnds(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
-		event := s.onSale(s.client(), concert(10))
-		c := s.client(grpc.WithChainStreamInterceptor(func(ctx context.Context, desc *grpc.StreamDesc, cc *grpc.ClientConn,
-			method string, open grpc.Streamer, opts ...grpc.CallOption) (grpc.ClientStream, error) {
-			stream, err := open(ctx, desc, cc, method, opts...)
-			return laggingStream{stream}, err
-		}))
+		c := s.client()
+		event := s.onSale(c, concert(10))
 		must(t, firstError(c.Watch(t.Context(), event, 0)))
 		event.ID++
 		if err := firstError(c.Watch(t.Context(), event, 0)); !errors.Is(err, holdfast.NotFound) {
-			t.Errorf("the watch of an event that the leader does not know either returned %v", err)
+			t.Errorf("got %v, want not found", err)
 		}
 	})
 }

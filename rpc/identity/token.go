@@ -63,7 +63,6 @@ func (i *Identity) SignUser(u holdfast.User) (token string, expires time.Time, e
 // UserToken is the content of a valid user token.
 type UserToken struct {
 	Organization, Mail string
-	IssuedAt           time.Time // in whole seconds
 }
 
 // VerifyUser checks a token created by SignUser and returns the user that it identifies. The signer must be one of this
@@ -177,7 +176,7 @@ func (c *userClaims) user() (UserToken, error) {
 	if c.IssuedAt == nil || c.Organization == "" || c.Subject == "" {
 		return UserToken{}, errIncomplete
 	}
-	return UserToken{Organization: c.Organization, Mail: c.Subject, IssuedAt: c.IssuedAt.Time}, nil
+	return UserToken{Organization: c.Organization, Mail: c.Subject}, nil
 }
 
 // signingMethodOf returns the JWT signing method for a certificate's key type.

@@ -30,6 +30,7 @@ const (
 	purposePeerInfo   purpose = 2
 	purposePersonKeys purpose = 3 // copying the encryption keys of buyers' personal data
 	purposeColdFiles  purpose = 4 // copying the files of offloaded events
+	purposeReadIndex  purpose = 5 // asking a shard's leader for its read index
 )
 
 const (

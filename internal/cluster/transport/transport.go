@@ -58,6 +58,9 @@ type Config struct {
 	ServeKeySync func(conn net.Conn, peerID string) error
 	// ServeColdFiles does the same for a request about the files of a shard's offloaded events.
 	ServeColdFiles func(conn net.Conn, peerID string, shard holdfast.ShardID) error
+	// ReadIndex returns a log index of the shard that includes everything acknowledged before the call, or 0 if this node
+	// cannot prove that it leads the shard. It may be nil.
+	ReadIndex func(shard holdfast.ShardID) uint64
 }
 
 // Mux multiplexes the Raft traffic of all of a node's shards over one listener. Each shard runs a standard
@@ -155,6 +158,8 @@ func (m *Mux) handshake(conn net.Conn) {
 		if err := m.cfg.ServeColdFiles(conn, p.source, p.shard); err != nil {
 			m.cfg.Log.Debug("could not answer a request for cold files", "source", p.source, "error", err)
 		}
+	case p.purpose == purposeReadIndex:
+		m.serveReadIndex(conn, p.shard)
 	case layer == nil:
 		m.servePeerInfo(conn, p.source)
 	default:
@@ -175,7 +180,8 @@ func (m *Mux) route(p preamble) (handshakeReply, *streamLayer) {
 	case p.target != m.cfg.ID:
 		return replyOtherNode, nil
 	case p.purpose == purposePersonKeys && m.cfg.ServeKeySync != nil,
-		p.purpose == purposeColdFiles && m.cfg.ServeColdFiles != nil:
+		p.purpose == purposeColdFiles && m.cfg.ServeColdFiles != nil,
+		p.purpose == purposeReadIndex && m.cfg.ReadIndex != nil:
 		return replyAccepted, nil
 	case p.purpose != purposeRaft || layer == nil:
 		return replyNoShard, nil
@@ -323,10 +329,14 @@ const AddressSeparator = "/"
 // Dial opens a connection to a server. The address has the form id@host:port, as built by dialAddress. A suffix after
 // AddressSeparator is ignored.
 func (l *streamLayer) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+	return l.dial(purposeRaft, address, timeout)
+}
+
+func (l *streamLayer) dial(purpose purpose, address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	id, hostPort, _ := strings.Cut(string(address), "@")
 	hostPort, _, _ = strings.Cut(hostPort, AddressSeparator)
 	conn, err := l.mux.dial(hostPort,
-		preamble{purpose: purposeRaft, shard: l.shard, target: id, source: l.mux.cfg.ID}, timeout)
+		preamble{purpose: purpose, shard: l.shard, target: id, source: l.mux.cfg.ID}, timeout)
 	if err != nil {
 		return nil, err
 	}
@@ -364,7 +374,7 @@ type RaftTransport struct {
 	Acks  FollowerAcks
 
 	heartbeats heartbeatPacer
-	closed     <-chan struct{}
+	layer      *streamLayer
 }
 
 var (
@@ -382,9 +392,9 @@ func (m *Mux) Transport(shard holdfast.ShardID, log hclog.Logger) *RaftTransport
 	m.layers[shard] = l
 	m.mu.Unlock()
 	return &RaftTransport{
-		cfg:    &m.cfg,
-		closed: l.done,
-		Muted:  func() bool { return false },
+		cfg:   &m.cfg,
+		layer: l,
+		Muted: func() bool { return false },
 		NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 			Stream: l, MaxPool: raftPoolMax, Timeout: m.cfg.Timing.RPCTimeout, Logger: log,
 		}),
@@ -420,7 +430,7 @@ func (t *RaftTransport) AppendEntries(
 	id raft.ServerID, address raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
 ) error {
 	if isHeartbeat(args) {
-		t.heartbeats.await(id, t.cfg.Timing.Heartbeat, t.closed)
+		t.heartbeats.await(id, t.cfg.Timing.Heartbeat, t.layer.done)
 	}
 	return t.AppendEntriesNow(id, address, args, resp)
 }

@@ -47,6 +47,23 @@ func TestDoorStaffSeeWhoIsInAndOnlyNames(t *testing.T) {
 	viewer.get(gala + "/scanner").want(http.StatusForbidden)
 }
 
+// The scanner takes 401 and 403 for the end of its session, and goes on offline after a 503.
+func TestScanAtANodeThatIsBehindIsNotForbidden(t *testing.T) {
+	s := newSite(t)
+	order, err := s.client.GetOrder(t.Context(), s.event, s.sell(0))
+	s.must(err)
+	b := s.as(holdfast.RoleCheckIn)
+	scan := func() page {
+		body := strings.NewReader(`{"ticket": "` + order.Code.String() + `-1", "door": "North"}`)
+		return b.read(b.http.Post(s.url+"/dashboard/api/events/gala/scans", "application/json", body))
+	}
+	// The long RetryAfter makes the frontend give up at once.
+	s.cluster.FailNext(&holdfast.Error{Kind: holdfast.Unavailable, Message: "behind", RetryAfter: time.Hour}, 100)
+	scan().want(http.StatusServiceUnavailable, `"unavailable"`)
+	s.cluster.FailNext(nil, 0)
+	scan().want(200, "welcome")
+}
+
 func TestOnlyTheScannerMayUseTheCamera(t *testing.T) {
 	b := newSite(t).as(holdfast.RoleCheckIn)
 	for path, want := range map[string]bool{"/scanner": true, "/door": false} {

@@ -18,7 +18,7 @@ import (
 type ReadOption func(*readState)
 
 // AllowStale lets any member answer a read from its local state, which may lag behind the leader's. The result's
-// LogPosition.Stale says how old the data may be.
+// LogPosition.Stale says how old the data may be. A member catches up before it answers holdfast.NotFound.
 func AllowStale() ReadOption {
 	return func(r *readState) {
 		r.stale = true

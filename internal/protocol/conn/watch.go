@@ -50,11 +50,6 @@ func (c *Conn) Watch(
 				})
 				return
 			}
-			if ToError(err).Kind == holdfast.NotFound && w.stale {
-				w.stale = false // retry at the leader, because a follower may not know a new event yet
-				continue
-			}
-			w.stale = true
 			if err = w.awaitRetry(ctx, err); err != nil {
 				yield(holdfast.Changes{}, WithOp(op, err))
 				return

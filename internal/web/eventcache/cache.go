@@ -10,7 +10,6 @@ package eventcache
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -201,9 +200,6 @@ func (c *Cache) runLoad(l *pendingLoad, ref holdfast.EventRef) {
 	ctx, cancel := context.WithTimeout(c.ctx, readTimeout)
 	defer cancel()
 	event, err := c.cfg.Client.Event(ctx, ref, client.AllowStale())
-	if errors.Is(err, holdfast.NotFound) {
-		event, err = c.cfg.Client.Event(ctx, ref) // a follower may not know the event yet: ask the leader
-	}
 	if err == nil && c.isRarelyVisited(&event) {
 		l.event = Snapshot(event, c.cfg.Now())
 		c.cfg.Prepare(l.event)

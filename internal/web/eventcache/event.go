@@ -237,11 +237,9 @@ func (e *Event) refresh(ctx context.Context, c *client.Client, now func() time.T
 		}
 		readCtx, cancel := context.WithTimeout(ctx, readTimeout)
 		event, err := c.Event(readCtx, e.Ref, client.AllowStale())
-		if errors.Is(err, holdfast.NotFound) { // the node may be lagging, so ask the leader
-			if event, err = c.Event(readCtx, e.Ref); errors.Is(err, holdfast.NotFound) {
-				cancel()
-				return
-			}
+		if errors.Is(err, holdfast.NotFound) {
+			cancel()
+			return
 		}
 		if err == nil {
 			e.updateSettings(event, now())

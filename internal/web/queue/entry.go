@@ -89,6 +89,7 @@ func ReadEntry(ctx context.Context, c *client.Client, ref EntryRef,
 }
 
 // ReadVisitor reads the session and holds of a buyer. If the buyer has neither, the error is of kind holdfast.NotFound.
+// Unlike other stale reads, a stale one may also give that error because the member lags.
 func ReadVisitor(ctx context.Context, c *client.Client, event holdfast.EventRef, buyer holdfast.BuyerID,
 	opts ...client.ReadOption) (holdfast.Visitor, error) {
 	return conn.Ask(ctx, c, event, query.Visitor, query.VisitorRequest{Buyer: buyer}, conn.ReadOptions(opts)...)

@@ -61,14 +61,9 @@ func (s *Service) RenewedEntry(p *server.PageRequest) (Entry, bool) {
 	return entry, true
 }
 
-// readEntry reads a queue entry from any cluster member. If that member lags and does not have the entry yet, readEntry
-// asks the leader.
+// readEntry reads a queue entry from any cluster member.
 func (s *Service) readEntry(r *server.Request, entry *Entry) (holdfast.QueueEntry, error) {
-	stored, err := queue.ReadEntry(r.Context(), s.cfg.Client, entry.EntryRef(r), client.AllowStale())
-	if errors.Is(err, holdfast.NotFound) {
-		return queue.ReadEntry(r.Context(), s.cfg.Client, entry.EntryRef(r))
-	}
-	return stored, err
+	return queue.ReadEntry(r.Context(), s.cfg.Client, entry.EntryRef(r), client.AllowStale())
 }
 
 // confirmEntry asks the shard whether the visitor's queue entry is still valid, even if the visitor's queue token has

@@ -249,8 +249,13 @@ func (sim *simulation) compareReplicas(r *Report) {
 		}
 	}
 	for i := range Members {
-		if err := sim.checkInvariants(r, i); err != nil {
-			r.violation("liveness", "%s: its state cannot be read: %v", testcluster.Name(i), err)
+		var last error
+		err := sim.await("the member serves stale reads", func() bool {
+			last = sim.checkInvariants(r, i)
+			return last == nil
+		})
+		if err != nil {
+			r.violation("liveness", "%s: its state cannot be read: %v", testcluster.Name(i), last)
 		}
 	}
 }
