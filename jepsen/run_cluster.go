@@ -150,6 +150,7 @@ func (c *clusterRun) runRound(
 		Stop:        stopClients,
 		Shop:        c.workloadShop(),
 		Members:     map[string]string{},
+		ConnectAs:   c.cluster.ConnectAs,
 		DialOptions: []grpc.DialOption{grpc.WithTransportCredentials(c.cluster.Credentials())},
 	}
 	for i := range c.cluster.Members() {

@@ -60,7 +60,7 @@ func Check(h *history.History) []Violation {
 		}
 	}
 	found := slices.Concat(Order(operations), Clock(operations), Linearizable(h), Counters(h), Wishes(h), Sale(h),
-		Durable(h.Operations, h.Final), Feeds(h), PersonalData(h), Tickets(h))
+		Durable(h.Operations, h.Final), Feeds(h), PersonalData(h), Tickets(h), Staff(h))
 	if h.Final.Logged {
 		found = append(found, Replay(h)...)
 	}

@@ -6,6 +6,7 @@
 package cluster
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -24,8 +25,10 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/testhooks"
+	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 // Config describes a test cluster. Dir, Members, Binary and Logger are required.
@@ -51,6 +54,7 @@ type Cluster struct {
 	local           *localcluster.Cluster
 	nodes           []*localcluster.Process // all members, followed by one spare machine for membership changes
 	client          *client.Client          // the harness connects as an operator
+	signer          *identity.Identity      // of a settlement frontend, to sign users' tokens
 	backupRecipient string                  // public key with which backups are encrypted; empty until one is generated
 	network         *network
 	disks           *disks
@@ -101,6 +105,12 @@ func Start(cfg Config) (_ *Cluster, err error) {
 	}
 	c.nodes = slices.Concat(c.local.Members, c.local.Spares)
 	if c.client, err = client.New(c.Endpoints(), client.WithCredentials(c.Credentials())); err != nil {
+		return c, err
+	}
+	if err := c.local.Issue(identity.Settlement, signerName); err != nil {
+		return c, err
+	}
+	if c.signer, err = identity.Load(c.local.IdentityDir(identity.Settlement, signerName), nil); err != nil {
 		return c, err
 	}
 	return c, c.Await(localcluster.StartTimeout)
@@ -160,10 +170,33 @@ func Build(to string, flags ...string) error {
 // Credentials returns the gRPC credentials with which the harness connects to members.
 func (c *Cluster) Credentials() credentials.TransportCredentials { return c.local.Credentials() }
 
+// signerName is the name in the certificate of Cluster.signer.
+const signerName = "harness"
+
+// ConnectAs returns a client that acts for a user. Like a settlement frontend, it uses one token for minutes. The caller
+// must close it.
+func (c *Cluster) ConnectAs(user holdfast.User) (*client.Client, error) {
+	var mu sync.Mutex
+	var token string
+	var expires time.Time
+	currentToken := func(context.Context) (_ string, err error) {
+		mu.Lock()
+		defer mu.Unlock()
+		if time.Until(expires) < identity.UserTokenLife/2 {
+			token, expires, err = c.signer.SignUser(user)
+		}
+		return token, err
+	}
+	return client.New(c.Endpoints(), client.WithCredentials(c.signer.ClientCredentials()), client.WithUserToken(currentToken))
+}
+
 // Close stops all processes, and removes the network namespaces and mounted file systems.
 func (c *Cluster) Close() (err error) {
 	if c.client != nil {
 		err = c.client.Close()
+	}
+	if c.signer != nil {
+		err = errors.Join(err, c.signer.Close())
 	}
 	if c.local != nil {
 		c.startStop.Lock()

@@ -27,6 +27,7 @@ import (
 //	{"charge": …}         a payment in the provider's records
 //	{"refund": …}         a requested refund
 //	{"private": …}        an operation on personal data
+//	{"staff": …}          a request with a user's token
 //	{"draw": …}           the public record of the draw
 //	{"differs": …}        a difference that reconciliation found
 //	{"fault": …}          an injected fault
@@ -54,6 +55,7 @@ type line struct {
 	Refund       *Refund         `json:"refund,omitempty"`
 	PersonalData *PersonalDataOp `json:"private,omitempty"`
 	Ticket       *TicketOp       `json:"ticket,omitempty"`
+	Staff        *StaffRequest   `json:"staff,omitempty"`
 	Draw         *Draw           `json:"draw,omitempty"`
 	Difference   *string         `json:"differs,omitempty"`
 	Fault        *Fault          `json:"fault,omitempty"`
@@ -219,6 +221,9 @@ func (h *History) Write(to io.Writer) error {
 	for i := range h.Tickets {
 		put(line{Ticket: &h.Tickets[i]})
 	}
+	for i := range h.StaffRequests {
+		put(line{Staff: &h.StaffRequests[i]})
+	}
 	if h.Draw != nil {
 		put(line{Draw: h.Draw})
 	}
@@ -375,6 +380,8 @@ func (h *History) addLine(n int, l *line) error {
 		h.Charges = append(h.Charges, *l.Charge)
 	case l.Refund != nil:
 		h.Refunds = append(h.Refunds, *l.Refund)
+	case l.Staff != nil:
+		h.StaffRequests = append(h.StaffRequests, *l.Staff)
 	case l.Ticket != nil:
 		h.Tickets = append(h.Tickets, *l.Ticket)
 	case l.PersonalData != nil:

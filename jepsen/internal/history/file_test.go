@@ -155,6 +155,9 @@ func fullHistory() *History {
 		Refunds: []Refund{
 			{Order: holdfast.OrderID{5}, Seats: seats, ReturnSeats: true, Call: 1, Return: 2, Answer: AnswerOK},
 		},
+		StaffRequests: []StaffRequest{
+			{User: "a@example.org", Kind: "scan", Call: 2, Return: 3, RemovedAt: 1, Answer: AnswerRefused, Error: "denied"},
+		},
 		Tickets: []TicketOp{
 			{Client: 1, Ticket: "ord_1-1", Kind: ScanIn, Version: 1, ID: "s", Call: 1, Return: 2, Answer: "welcome"},
 		},

@@ -163,19 +163,20 @@ func (r *Recorder) Operations() []Operation {
 // only some of the lists.
 type History struct {
 	Head
-	Operations   []Operation
-	Changes      []Change
-	FullReads    []FullRead
-	Visits       []Visit
-	Polls        []Poll
-	WebHolds     []WebHold
-	Charges      []Charge
-	Refunds      []Refund
-	PersonalData []PersonalDataOp
-	Tickets      []TicketOp
-	Draw         *Draw // nil if the waiting room had no draw
-	Faults       []Fault
-	Final        Final
+	Operations    []Operation
+	Changes       []Change
+	FullReads     []FullRead
+	Visits        []Visit
+	Polls         []Poll
+	WebHolds      []WebHold
+	Charges       []Charge
+	Refunds       []Refund
+	PersonalData  []PersonalDataOp
+	Tickets       []TicketOp
+	StaffRequests []StaffRequest
+	Draw          *Draw // nil if the waiting room had no draw
+	Faults        []Fault
+	Final         Final
 	// Differences are the mismatches between the orders and the payment provider's records at the end of the run.
 	Differences []string
 }
@@ -378,5 +379,5 @@ type Order struct {
 // Count is the number of recorded operations.
 func (h *History) Count() int {
 	return h.Steps + len(h.Operations) + len(h.FullReads) + len(h.Changes) + len(h.Visits) + len(h.Polls) +
-		len(h.WebHolds) + len(h.PersonalData) + len(h.Tickets)
+		len(h.WebHolds) + len(h.PersonalData) + len(h.Tickets) + len(h.StaffRequests)
 }

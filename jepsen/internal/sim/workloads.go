@@ -9,11 +9,15 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/jepsen/internal/check"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 	"github.com/holdfast-db/holdfast/jepsen/internal/workload"
+	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 // This file runs the workloads of package workload inside a simulation. Each workload has its own event, and uses the
@@ -54,6 +58,7 @@ var workloadWeights = []struct {
 	{"direct-sale", 10, 0.3},
 	{"door", 15, 0.1},
 	{"ballot", 10, 0.03},
+	{"staff", 50, 0.2},
 }
 
 // Faults of frontends and of the payment provider. For these, Fault.Node is a host number on the simulated network.
@@ -199,6 +204,10 @@ func (sim *simulation) startWorkloads() (err error) {
 		Length:      sim.plan.Length,
 		Members:     map[string]string{},
 		DialOptions: []grpc.DialOption{sim.cluster.dialOption(hostName(clientsHost))},
+		ConnectAs: func(user holdfast.User) (*client.Client, error) {
+			c, err := conn.Of(sim.client).AsWithoutTLS(identity.UnsignedUserToken(user))
+			return (*client.Client)(c), err
+		},
 	}
 	for i := range Members {
 		env.Members[testcluster.Name(i)] = testcluster.ClientAddress(testcluster.Name(i))

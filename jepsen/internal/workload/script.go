@@ -83,13 +83,17 @@ func (s *script) retry(what string, f func(context.Context) error) {
 		ctx, cancel := context.WithTimeout(s.ctx, 10*time.Second)
 		err := f(ctx)
 		cancel()
-		outage := errors.Is(err, context.DeadlineExceeded) || retry.PolicyFor(holdfast.KindOf(err)) != retry.NoRetry
-		if err == nil || !outage || s.ctx.Err() != nil {
+		if err == nil || !isOutage(err) || s.ctx.Err() != nil {
 			s.fail(what, err)
 			return
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
+}
+
+// isOutage reports whether err asks the caller to try again.
+func isOutage(err error) bool {
+	return errors.Is(err, context.DeadlineExceeded) || retry.PolicyFor(holdfast.KindOf(err)) != retry.NoRetry
 }
 
 // step is like retry, for a change that is safe to repeat.

@@ -48,7 +48,7 @@ type Job interface {
 func All() []Workload {
 	return []Workload{
 		seats, expiry, bestAvailable, generalAdmission, limits, swaps, organizer, watch, personalData, queueWorkload,
-		checkout, boxOffice, directSale, door, eventLife, pairs, ballots, wholeShards,
+		checkout, boxOffice, directSale, door, eventLife, pairs, ballots, staff, wholeShards,
 	}
 }
 
@@ -67,6 +67,8 @@ type Env struct {
 	// Members maps each member's name to its client address, for requests to one specific member.
 	Members     map[string]string
 	DialOptions []grpc.DialOption // for connections to Members
+	// ConnectAs returns a client that sends a user's token. The caller must close it.
+	ConnectAs func(holdfast.User) (*client.Client, error)
 	// AdvanceQueue calls visitors in a cluster whose leaders do not. It is nil otherwise.
 	AdvanceQueue func(event holdfast.EventRef, count int)
 	// Stop is an optional channel. Closing it ends the clients early.
