@@ -4,8 +4,17 @@ package soak
 
 import (
 	"os"
+	"runtime/debug"
 	"testing"
 )
+
+// The packages with long tests import this one. Their heaps are small, and by default they would spend a seventh of their
+// time collecting garbage.
+func init() {
+	if os.Getenv("GOGC") == "" && !Enabled() { // the long forms have large heaps, and some measure memory
+		debug.SetGCPercent(400)
+	}
+}
 
 // Enabled reports whether this is a long run.
 func Enabled() bool { return os.Getenv("HOLDFAST_SOAK") == "1" }

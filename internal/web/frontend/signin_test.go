@@ -14,6 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -42,9 +43,12 @@ type issuer struct {
 	fault   atomic.Pointer[http.HandlerFunc] // if set, handles token and key requests
 }
 
+// issuerKey is generated once, because that is slow.
+var issuerKey = sync.OnceValues(func() (*rsa.PrivateKey, error) { return rsa.GenerateKey(rand.Reader, 2048) })
+
 func newIssuer(t *testing.T) *issuer {
 	t.Helper()
-	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	key, err := issuerKey()
 	must(t, err)
 	i := &issuer{key: key, subject: "ann", codes: map[string]url.Values{}}
 	answer := func(w http.ResponseWriter, v any) {
