@@ -12,6 +12,7 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
@@ -257,6 +258,30 @@ func TestNodeThatIsCutOffRefusesNothingForGood(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		expect("cut off for long, a known user", l.readEvent(l.as(owner)), holdfast.Unavailable)
 		expect("cut off for long, a program", l.readEvent(t.Context()), 0)
+	})
+}
+
+// The reads of one call share a catch-up, and each must get what it would get alone.
+func TestReadsInOneCallAreAnsweredLikeSingleReads(t *testing.T) {
+	inLaggingCluster(t, func(t *testing.T, l *lagging) {
+		known := staleRead(l.event, query.Hold, query.HoldRequest{Hold: l.hold().ID})
+		missing := staleRead(l.event, query.Hold, query.HoldRequest{Hold: holdfast.HoldID{1}})
+		reads := []*api.ReadRequest{missing, known, missing, missing}
+		compare := func(when string) {
+			all, err := l.reads.GetMany(t.Context(), &api.ReadRequests{Reads: reads})
+			must(t, err)
+			for i, read := range reads {
+				alone, err := l.reads.GetMany(t.Context(), &api.ReadRequests{Reads: []*api.ReadRequest{read}})
+				must(t, err)
+				if got, want := all.GetAnswers()[i].GetFailure(), alone.GetAnswers()[0].GetFailure(); !proto.Equal(got, want) {
+					t.Errorf("%s, read %d: got the failure %v, want %v", when, i, got, want)
+				}
+			}
+		}
+		compare("connected")
+		l.cutFollowerOff()
+		time.Sleep(5 * time.Second)
+		compare("cut off")
 	})
 }
 

@@ -215,6 +215,41 @@ func TestOnlyAProgramOpensASaleThatTheSiteTakesNoMoneyFor(t *testing.T) {
 	s.refuses(program, update("gala", "acct_acme", "our-bank"), holdfast.Invalid, "buyers could not pay")
 }
 
+// A change is refused exactly if buyers could not pay for a sale that will then open by itself.
+func TestNoChangeSchedulesASaleThatBuyersCannotPayFor(t *testing.T) {
+	s := newShop(t)
+	s.must(admin.Of(s.client).PutOrganization(t.Context(),
+		holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_acme", "our-bank"}}))
+	gala := do(s, organizer.CreateEvent, fileOf("gala"))
+	_, err := settlement.Lease(t.Context(), s.client, query.LeaseRequest{Shard: gala.Shard, Worker: "w", Max: 1,
+		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Mode: holdfast.ModeTest, Account: "acct_acme"})
+	s.must(err)
+	type setup struct {
+		account   string
+		scheduled bool
+	}
+	file := func(name string, x setup) organizer.EventFile {
+		f := fileOf(name, "acct_acme", x.account)
+		if x.scheduled {
+			f.File += "\nphases: [{name: Sale, opens: 2091-03-01 10:00}]\n"
+		}
+		return f
+	}
+	allowed := []setup{{"acct_acme", false}, {"acct_acme", true}, {"our-bank", false}}
+	for i, before := range allowed {
+		action := organizer.EventAction{Event: fmt.Sprint("night-", i)}
+		update := func(to setup) step {
+			version := do(s, organizer.GetEvent, organizer.EventRef{Event: action.Event}).Version
+			return stepOf(organizer.UpdateEvent,
+				organizer.EventUpdate{EventAction: action, Version: version, EventFile: file(action.Event, to)})
+		}
+		do(s, organizer.CreateEvent, file(action.Event, allowed[1]))
+		do(s, organizer.PublishEvent, action)
+		s.must(s.send(s.owner, update(before)))
+		s.refuses(s.owner, update(setup{"our-bank", true}), holdfast.Invalid, "buyers could not pay")
+	}
+}
+
 func TestAnEarlyPriceAboveTheNormalOneGetsAdvice(t *testing.T) {
 	s := newShop(t)
 	do(s, organizer.CreateEvent, organizer.EventFile{File: `{name: fair, title: Fair, currency: eur, price_types: [{name: Adult}, {name: Child}],

@@ -2,11 +2,16 @@ package frontend
 
 import (
 	"fmt"
+	"net/netip"
 	"net/url"
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/holdfast-db/holdfast/client/email"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
@@ -20,6 +25,33 @@ func TestSubaddressesShareTheLimitOfTheirMailbox(t *testing.T) {
 	const want = "ada+0@mail.example ada+1@mail.example ada+2@mail.example"
 	if got := strings.Join(box.recipients(), " "); got != want {
 		t.Errorf("emails went to %s, want %s", got, want)
+	}
+}
+
+// Whatever a limit allows for one address, its subaddresses together get no more.
+func TestEveryLimitOnEmailsCountsSubaddressesTogether(t *testing.T) {
+	m := newTestCluster(t, hallSpec("evening")).serve(withMail(&mailbox{}), withPersons).mailer
+	var order holdfast.OrderID // another for each offer, so that only the address limits them
+	for name, allow := range map[string]func(email.Address) (time.Duration, bool){
+		"found orders": func(to email.Address) (time.Duration, bool) { return m.AllowTo(mailer.FoundOrders, to) },
+		"invitations":  func(to email.Address) (time.Duration, bool) { return m.AllowInvitation("acme", to) },
+		"transfers": func(to email.Address) (time.Duration, bool) {
+			order[0]++
+			return m.AllowOffer(netip.MustParseAddr("192.0.2.1"), to, order, holdfast.Ticket{})
+		},
+	} {
+		var plain, suffixed int
+		for n := range 50 {
+			if _, ok := allow(email.MustParse("ada@mail.example")); ok {
+				plain++
+			}
+			if _, ok := allow(email.MustParse(fmt.Sprintf("ben+%d@mail.example", n))); ok {
+				suffixed++
+			}
+		}
+		if suffixed != plain || plain == 50 {
+			t.Errorf("%s: subaddresses got %d of 50 emails and a plain address %d, want the same few", name, suffixed, plain)
+		}
 	}
 }
 
