@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -73,5 +74,23 @@ func TestARehearsalEndsIfItsCrowdExceedsThePlan(t *testing.T) {
 	})
 	if want := "more than twice as many"; !strings.Contains(all[0].Summary, want) {
 		t.Errorf("got %q, want %q", all[0].Summary, want)
+	}
+}
+
+// An owner knows the copy's name, and can give a real event one that begins the same way.
+func TestTheKeyLiftsNoLimitOfARealEventThatIsNamedLikeTheCopy(t *testing.T) {
+	soak.Parallel(t)
+	s := startRehearsal(t, 10)
+	key := strings.Repeat("00", organization.RehearsalKeyBytes)
+	copyName := rehearsal.CopyName(key)
+	s.g.load(hallSpec(copyName + "-x"))
+	for name, want := range map[string]int{copyName: 200, copyName + "-x": 404} {
+		request := httptest.NewRequest("GET", "/api/v1/events/"+name, nil)
+		request.Header.Set(rehearsal.VisitorHeader, key+" 10.0.0.9")
+		w := httptest.NewRecorder()
+		s.Handler().ServeHTTP(w, request)
+		if w.Code != want {
+			t.Errorf("%s answers the crowd with %d, want %d", name, w.Code, want)
+		}
 	}
 }

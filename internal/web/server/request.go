@@ -33,6 +33,8 @@ type Request struct {
 	Date *eventcache.Event
 	// SessionRecord is what the waiting room has read about the visitor for this request, or nil.
 	SessionRecord *holdfast.Visitor
+
+	isOfCrowd bool // Address is that of a simulated visitor: see Config.CrowdAddress
 }
 
 // idempotencyKeyMax is the maximum length of the Idempotency-Key header, in bytes.
@@ -62,6 +64,7 @@ func (s *Server) NewRequest(w http.ResponseWriter, from *http.Request) *Request 
 	if s.cfg.CrowdAddress != nil {
 		if imagined, isOfCrowd := s.cfg.CrowdAddress(w, from); isOfCrowd {
 			r.Address = imagined
+			r.isOfCrowd = true
 		}
 	}
 	if IsPage(from) {

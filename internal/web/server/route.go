@@ -82,7 +82,11 @@ func (s *Server) withChecks(route Route) Handler {
 				}
 				return err
 			}
-			if r.Event.Spec().IsRehearsal() && name != r.Event.Ref.Name { // its name is a secret, but its id is not
+			isCopy := r.Event.Spec().IsRehearsal()
+			if isCopy && name != r.Event.Ref.Name { // its name is a secret, but its id is not
+				return apierror.NotFound("event")
+			}
+			if r.isOfCrowd && !isCopy { // the crowd escapes the limits of an address, and any event can be named like a copy
 				return apierror.NotFound("event")
 			}
 		}
