@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -484,6 +485,33 @@ func TestAPaymentThatWaitsForAuthenticationCanBeConfirmedAgain(t *testing.T) {
 	p := b.is(b.paid("pm_card_authenticationRequired"), payment.StatusRequiresAction)
 	b.must(b.Act(p.Ref, sandbox.ActConfirm, sandbox.ActArguments{Method: "pm_card_visa"}))
 	b.is(p, payment.StatusAuthorised)
+}
+
+func TestTheSandboxKeepsNoRequestThroughItsReturnURL(t *testing.T) {
+	const payments, padBytes = 10, 60_000
+	b := open(t, sandbox.Config{})
+	secret, _ := b.Keys()
+	form := url.Values{"key": {secret.Reveal()}, "payment_method": {"pm_card_visa"}, "return_url": {"x"},
+		"pad": {strings.Repeat("a", padBytes)}}
+	heapBytes := func() int64 {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&stats)
+		return int64(stats.HeapAlloc)
+	}
+	pay := func() {
+		if answer, body := b.send("POST", actionURL(b.create(b.intent(100_00)), "confirm"), form, nil); answer.StatusCode != 200 {
+			t.Fatalf("got %d %s, want 200", answer.StatusCode, body)
+		}
+	}
+	pay() // fills the caches of the JSON encoder and of Stripe's library
+	before := heapBytes()
+	for range payments {
+		pay()
+	}
+	if got := (heapBytes() - before) / payments; got > padBytes/2 {
+		t.Errorf("the sandbox keeps %d bytes for each payment, want at most %d", got, padBytes/2)
+	}
 }
 
 // A browser needs no secret key to confirm a payment, and the sandbox keeps something of each confirmation.

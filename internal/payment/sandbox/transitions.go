@@ -3,6 +3,7 @@ package sandbox
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -29,6 +30,7 @@ func (s *Server) confirm(in *intent, m Method, returnURL, baseURL string) *apiEr
 		return errUnavailable
 	}
 	s.confirmations++
+	returnURL = strings.Clone(returnURL) // as a part of the request's body, it would keep all of that in memory
 	in.PaymentMethod = new(m.ID)
 	in.LastPaymentError = nil
 	in.NextAction = nil

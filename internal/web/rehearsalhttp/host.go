@@ -41,7 +41,7 @@ type host struct {
 	stage atomic.Pointer[stage] // nil until the copy exists, and after the sale
 	ready atomic.Bool           // the other frontends have had time to learn of the copy
 
-	delivering sync.Mutex // held while a part of the results is read, so that only one is in memory
+	largeMessage chan struct{} // a semaphore of one: see oneAtATime
 
 	mu    sync.Mutex // held while the lease is renewed, so that renewals arrive in order
 	lease organization.RehearsalHost
@@ -69,7 +69,8 @@ func (s *Service) mayHost(r *running) bool {
 
 // host takes the lease, unless another frontend is faster, and carries the rehearsal out in the background.
 func (s *Service) host(ctx context.Context, work *sync.WaitGroup, r *running) {
-	h := &host{Service: s, running: r, lease: organization.RehearsalHost{Process: s.process}}
+	h := &host{Service: s, running: r, lease: organization.RehearsalHost{Process: s.process},
+		largeMessage: make(chan struct{}, 1)}
 	var err error
 	if h.lease.URL, err = s.ownURL(ctx); err != nil {
 		s.cfg.Log.Warn("this frontend cannot host a rehearsal", "error", err)
@@ -282,19 +283,33 @@ func (h *host) serve(request *server.Request) error {
 	}
 	switch rest := "/" + request.PathValue("rest"); {
 	case rest == "/join":
-		return answer(request, rehearsal.MessageBytesMax, rehearsal.MessageValuesMax, stage.director.Join)
+		return h.oneAtATime(request, func() error {
+			return answer(request, rehearsal.MessageBytesMax, rehearsal.MessageValuesMax, stage.director.Join)
+		})
 	case rest == "/progress":
 		return answer(request, rehearsal.MessageBytesMax, rehearsal.MessageValuesMax, stage.director.Progress)
 	case rest == "/results":
-		h.delivering.Lock()
-		defer h.delivering.Unlock()
-		return answer(request, rehearsal.DeliveryBytesMax, rehearsal.DeliveryValuesMax, stage.director.Deliver)
+		return h.oneAtATime(request, func() error {
+			return answer(request, rehearsal.DeliveryBytesMax, rehearsal.DeliveryValuesMax, stage.director.Deliver)
+		})
 	case strings.HasPrefix(rest, rehearsal.ProviderPath+"/"):
 		prefix := rehearsal.Path + h.key + rehearsal.ProviderPath
 		http.StripPrefix(prefix, stage.provider.Handler()).ServeHTTP(request.Writer, request.Request)
 		return nil
 	}
 	return apierror.NotFound("page")
+}
+
+// oneAtATime serves a request that is large, or whose answer is, such as the seating plan for a load generator that joins.
+// So only one is in memory, and a slow client delays only its own rehearsal.
+func (h *host) oneAtATime(request *server.Request, serve func() error) error {
+	select {
+	case h.largeMessage <- struct{}{}:
+		defer func() { <-h.largeMessage }()
+		return serve()
+	case <-request.Context().Done():
+		return request.Context().Err()
+	}
 }
 
 func answer[In, Out any](request *server.Request, bytesMax int64, valuesMax int,

@@ -1,6 +1,7 @@
 package rehearsalhttp
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -8,7 +9,9 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -22,7 +25,7 @@ import (
 func newHost(t *testing.T, visitors int, seats uint32) *host {
 	spec := eventspec.Spec{Sections: []eventspec.Section{{Name: "floor", Capacity: seats}}}
 	plan := rehearsal.Plan{Visitors: visitors, Machines: 1}
-	h := &host{}
+	h := &host{largeMessage: make(chan struct{}, 1)}
 	h.stage.Store(&stage{director: rehearsal.NewDirector(rehearsal.Config{Dates: []view.Event{{Spec: spec}}, Plan: plan})})
 	h.ready.Store(true)
 	if err := h.post("join", `{"Name": "one"}`); err != nil {
@@ -118,4 +121,39 @@ func TestTheLargestHonestResultsAreAccepted(t *testing.T) {
 			t.Fatalf("part %d: %v", i, err)
 		}
 	}
+}
+
+// stalledWriter is the response to a client that does not read.
+type stalledWriter struct {
+	*httptest.ResponseRecorder
+	ctx     context.Context
+	writing *atomic.Int64
+}
+
+func (w stalledWriter) Write([]byte) (int, error) {
+	w.writing.Add(1)
+	<-w.ctx.Done()
+	return 0, w.ctx.Err()
+}
+
+// The answer to a join has the whole seating plan.
+func TestClientsThatDoNotReadKeepOneAnswerInMemory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHost(t, 10, 100)
+		ctx, disconnect := context.WithCancel(t.Context())
+		defer disconnect()
+		var writing atomic.Int64
+		for range 50 {
+			r := httptest.NewRequestWithContext(ctx, http.MethodPost, "/", strings.NewReader(`{"Name": "one"}`))
+			r.SetPathValue("rest", "join")
+			go h.serve(&server.Request{Request: r, Writer: stalledWriter{httptest.NewRecorder(), ctx, &writing}})
+		}
+		synctest.Wait()
+		if got := writing.Load(); got != 1 {
+			t.Errorf("%d answers are being written, want 1", got)
+		}
+		if err := h.post("progress", `{}`); err != nil {
+			t.Errorf("a heartbeat meanwhile: %v", err)
+		}
+	})
 }
