@@ -101,3 +101,12 @@ func TestSpellingsOfAnAddressShareItsLimit(t *testing.T) {
 		t.Errorf("emails went to %+q, want %q", got, want)
 	}
 }
+
+// A search for ann+x@ finds none of the orders of ann@, so it must not use up her searches.
+func TestSearchesForASubaddressLockNobodyOut(t *testing.T) {
+	w := newHandoverShop(t)
+	for range 5 {
+		newBrowser(t).form(w.s, "/find", "/find", url.Values{"mail": {"ann+x@example.org"}})
+	}
+	newBrowser(t).form(w.s, "/find", "/find", url.Values{"mail": {"ann@example.org"}}).want(200)
+}

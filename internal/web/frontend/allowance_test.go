@@ -28,13 +28,13 @@ func TestSubaddressesShareTheLimitOfTheirMailbox(t *testing.T) {
 	}
 }
 
-// Whatever a limit allows for one address, its subaddresses together get no more.
+// Whatever a limit allows for one address, its subaddresses together get no more. Mailer.AllowSearch says why it differs.
 func TestEveryLimitOnEmailsCountsSubaddressesTogether(t *testing.T) {
 	m := newTestCluster(t, hallSpec("evening")).serve(withMail(&mailbox{}), withPersons).mailer
 	var order holdfast.OrderID // another for each offer, so that only the address limits them
 	for name, allow := range map[string]func(email.Address) (time.Duration, bool){
-		"found orders": func(to email.Address) (time.Duration, bool) { return m.AllowTo(mailer.FoundOrders, to) },
-		"invitations":  func(to email.Address) (time.Duration, bool) { return m.AllowInvitation("acme", to) },
+		"corrections": func(to email.Address) (time.Duration, bool) { return m.AllowTo(mailer.AddressChange, to) },
+		"invitations": func(to email.Address) (time.Duration, bool) { return m.AllowInvitation("acme", to) },
 		"transfers": func(to email.Address) (time.Duration, bool) {
 			order[0]++
 			return m.AllowOffer(netip.MustParseAddr("192.0.2.1"), to, order, holdfast.Ticket{})

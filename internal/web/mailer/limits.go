@@ -37,7 +37,7 @@ const (
 	StaffSignIn
 	Waitlist
 	QueueEntry
-	FoundOrders
+	foundOrders
 	Tickets
 	AddressChange
 	invitation
@@ -49,7 +49,7 @@ const (
 // mailKey is what a limit on mails counts.
 type mailKey struct {
 	topic        Topic
-	to           [16]byte // the result of mailboxOf, or the id of an order
+	to           [16]byte // the hash of an address or of its mailbox, or the id of an order
 	network      netip.Prefix
 	browser      [32]byte
 	organization string
@@ -63,6 +63,12 @@ func (m *Mailer) mailboxOf(address email.Address) [16]byte {
 // AllowTo counts a mail to an address. If that is one too many, it returns false and how long to wait.
 func (m *Mailer) AllowTo(topic Topic, address email.Address) (wait time.Duration, ok bool) {
 	return m.perMailbox.Take(mailKey{topic: topic, to: m.mailboxOf(address)})
+}
+
+// AllowSearch is AllowTo for a request to find the orders of an address. It counts subaddresses apart, because a search for
+// one finds nothing of the others: it would use up their limit without sending them anything.
+func (m *Mailer) AllowSearch(address email.Address) (wait time.Duration, ok bool) {
+	return m.perMailbox.Take(mailKey{topic: foundOrders, to: m.cfg.Secret.ContactHash(address)})
 }
 
 // AllowInvitation is AllowTo for the invitations of one organization.

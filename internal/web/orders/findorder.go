@@ -18,7 +18,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
-	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
@@ -31,7 +30,7 @@ func (s *Service) requestOrderLinks(address email.Address, l *locale.Locale) err
 	if !s.canMailTickets() {
 		return apierror.NotFound("way to find orders: this shop sends no mail")
 	}
-	if wait, ok := s.cfg.Mailer.AllowTo(mailer.FoundOrders, address); !ok {
+	if wait, ok := s.cfg.Mailer.AllowSearch(address); !ok {
 		return &holdfast.Error{
 			Kind:       holdfast.Overloaded,
 			Subcode:    "mail_just_sent_to_address",
