@@ -69,9 +69,7 @@ func ParseVerified(text string) (Address, error) {
 	if err != nil {
 		return Address{}, err
 	}
-	local, domain, _ := strings.Cut(a.text, "@")
-	inUnicode, _ := domains.ToUnicode(domain) // Parse has validated it
-	if lower := lowerASCII(text); lower != a.text && lower != local+"@"+inUnicode {
+	if lower := lowerASCII(text); lower != a.text && lower != a.Unicode() {
 		return Address{}, invalid("it is not in its usual spelling")
 	}
 	return a, nil
@@ -137,6 +135,17 @@ func canonicalDomain(typed string) (domain string, ok bool) {
 
 // String returns the canonical form, or "" for the zero Address. Parse turns it into the same Address.
 func (a Address) String() string { return a.text }
+
+// Unicode returns the address as people write it, with an international domain in Unicode. Use it to search in, not to
+// compare or deliver.
+func (a Address) Unicode() string {
+	local, domain, _ := strings.Cut(a.text, "@")
+	if !strings.Contains(domain, "xn--") {
+		return a.text
+	}
+	inUnicode, _ := domains.ToUnicode(domain) // Parse has validated it
+	return local + "@" + inUnicode
+}
 
 // IsZero reports whether there is no address.
 func (a Address) IsZero() bool { return a.text == "" }

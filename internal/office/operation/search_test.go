@@ -65,6 +65,18 @@ func TestFindOrders(t *testing.T) {
 	s.finds(organizer.FindRequest{Query: "example", Limit: 2, Cursor: cursor}, "spring:Meier spring:Lopez")
 }
 
+// An international domain is stored in Punycode, but a caller spells it in Unicode.
+func TestFindOrdersByPartOfAnInternationalAddress(t *testing.T) {
+	s := newShop(t)
+	s.sellTo("spring", "Lopez")
+	do(s, organizer.Sell, organizer.SellRequest{EventAction: organizer.EventAction{Event: "spring"}, By: "cash",
+		Selection: organizer.Selection{Best: 1}, Name: "Anna", Mail: "Anna.B@MÜLLER.example"})
+	for _, text := range []string{"müller", "@müller.example", "anna.b@müller.example", "xn--mller-kva"} {
+		s.finds(organizer.FindRequest{Query: text}, "spring:Anna")
+	}
+	s.finds(organizer.FindRequest{Query: "anna.b@müler.example"}, "spring:~Anna")
+}
+
 func TestASearchStopsAtItsBudget(t *testing.T) {
 	s := newShop(t)
 	s.sellTo("first", "Meier")

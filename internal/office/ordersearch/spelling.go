@@ -76,8 +76,8 @@ func likenessOf(words []nameWord, p *person.Person) likeness {
 		return unlike
 	}
 	name := foldForSearch(p.Name)
-	mail := foldForSearch(p.Mail.String())
-	text := name + " " + mail + " " + spellOut(p.Name)
+	mail := foldForSearch(p.Mail.Unicode())
+	text := name + " " + mail + " " + p.Mail.String() + " " + spellOut(p.Name)
 	result := same
 	for _, w := range words {
 		switch {
