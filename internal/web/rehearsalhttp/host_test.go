@@ -61,7 +61,7 @@ func TestMessagesAreBoundedBeforeTheyAreDecoded(t *testing.T) {
 	} {
 		before := memory()
 		err := h.post(c.action, c.body)
-		const want = 4 << 20
+		const want = 8 << 20 // reading 1 MB allocates 2 MB, and twice that under the race detector
 		if got := memory().TotalAlloc - before.TotalAlloc; err == nil || got > want {
 			t.Errorf("%s %.30s: %v after allocating %d bytes, want a refusal after at most %d", c.action, c.body, err, got, want)
 		}
