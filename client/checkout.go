@@ -37,6 +37,7 @@ type PaymentRequest struct {
 	CaptureMethod holdfast.CaptureMethod // defaults to CaptureManual
 	Promo         holdfast.PromoCode
 	MailHash      holdfast.MailHash // identifies the email address that gets the receipt
+	Traits        holdfast.Traits   // optional: the buyer's, for the limit per person and the review
 	// Person is optional: the buyer's encrypted personal data, which are stored first, in the same log entry. They need a
 	// zero CommandID. A repeated request stores nothing.
 	Person []byte
@@ -54,6 +55,7 @@ func (c *Client) BeginPayment(ctx context.Context, req PaymentRequest) (holdfast
 		Capture:  req.CaptureMethod,
 		Promo:    req.Promo,
 		MailHash: req.MailHash,
+		Traits:   req.Traits,
 	})
 	return c.conn().HoldFromResult(ctx, &result, err, req.Buyer, holdfast.HoldPaying)
 }
@@ -93,6 +95,10 @@ type SellRequest struct {
 	// that is paid online, set them in the PaymentRequest instead.
 	Promo    holdfast.PromoCode
 	MailHash holdfast.MailHash // identifies the email address that gets the receipt
+
+	// Traits is optional. A sale that is paid online needs only the card here. If the buyer is banned or over the limit per
+	// person, the sale is refused and the shard voids the payment.
+	Traits holdfast.Traits
 	// Person is optional: the buyer's encrypted personal data, which are stored first, in the same log entry. They need a
 	// zero CommandID. A repeated request stores nothing.
 	Person []byte
@@ -119,6 +125,7 @@ func (c *Client) Sell(ctx context.Context, req SellRequest) (holdfast.Order, err
 		CaptureBeforeMs: holdfast.WallMs(req.CaptureBefore),
 		Promo:           req.Promo,
 		MailHash:        req.MailHash,
+		Traits:          req.Traits,
 	})
 	if err != nil {
 		return holdfast.Order{}, err

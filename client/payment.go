@@ -54,6 +54,7 @@ type UnmatchedPayment struct {
 	// Purchase is what the capture has stored with the payment (holdfast.Effect.Purchase), if anything. While sales are
 	// suspended after a restore, the shard makes the lost order again from it.
 	Purchase []byte
+	Card     holdfast.Trait // optional: see SellRequest.Traits
 }
 
 // ReportUnmatchedPayment tells the shard about a payment that has no order, for example because it arrived after its
@@ -62,7 +63,7 @@ type UnmatchedPayment struct {
 func (c *Client) ReportUnmatchedPayment(ctx context.Context, req UnmatchedPayment) error {
 	_, err := c.conn().Submit(ctx, req.Event, &command.ReportUnmatchedPayment{Header: command.Header{ID: req.CommandID}, Hold: req.Hold, Attempt: req.Attempt,
 		Payment: req.Payment, Amount: req.Amount, Captured: req.Captured, Mode: req.Mode, Account: req.Account,
-		Purchase: req.Purchase})
+		Purchase: req.Purchase, Card: req.Card})
 	return err
 }
 

@@ -108,7 +108,7 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 	first := entries[0]
 	front := holdfast.QueuePosition(3)
 	for _, p := range entries {
-		at, err := draw.VerifyEntry(record, p.Number, p.Key, p.Path)
+		at, err := draw.VerifyEntry(record, p.Number, p.Key, holdfast.Trait{}, p.Path)
 		must(t, err)
 		// Find the entry with the lowest position. This need not be 0, because the draw can leave positions empty.
 		if at < front {

@@ -89,6 +89,12 @@ func (a *admissionState) findCalledGroup(position holdfast.QueuePosition) int {
 // recordArrival counts a visitor who showed up when their turn came.
 func (a *admissionState) recordArrival(position holdfast.QueuePosition) {
 	a.totals.Arrived++
+	a.recentArrivals[0]++
+	a.recordAnswer(position)
+}
+
+// recordAnswer counts a visitor who has answered their call, whether or not they were admitted.
+func (a *admissionState) recordAnswer(position holdfast.QueuePosition) {
 	if at := a.findCalledGroup(position); at >= 0 {
 		a.calledGroups = slices.Clone(a.calledGroups)
 		a.calledGroups[at].arrived++
@@ -191,7 +197,10 @@ func (m *Machine) advanceQueue(c *command.AdvanceQueue) holdfast.Outcome {
 	q := e.queue
 	rules := e.queueRules()
 	q.admission.expireTurns(m.state.clock, rules.CallMs)
-	m.refillRateCredit(q, &rules)
+	elapsed := min(m.state.clock-min(q.admission.rateCreditAt, m.state.clock), clockFromMs(1000))
+	q.admission.rateCreditAt = m.state.clock
+	q.refillRateCredit(&rules, elapsed)
+	q.admission.ageArrivals(rules.IdleMs, elapsed)
 	q.admission.target = c.Target
 	q.admission.holdP90Ms = c.HoldP90Ms
 	q.admission.providerPerMinute = c.ProviderPerMinute
@@ -221,12 +230,33 @@ func (m *Machine) fillAdvanceQueueResult(c *command.AdvanceQueue, o holdfast.Out
 }
 
 // refillRateCredit refills the token bucket that limits how many visitors get their turn per second. It adds credit for
-// the time since the last refill, but for at most one second.
-func (m *Machine) refillRateCredit(q *queueRecord, rules *eventspec.QueueRules) {
+// the time since the last refill.
+func (q *queueRecord) refillRateCredit(rules *eventspec.QueueRules, elapsed holdfast.Clock) {
 	_, rate := q.activeLimits(rules)
-	elapsedMicros := min(uint64(m.state.clock-min(q.admission.rateCreditAt, m.state.clock)), 1_000_000)
-	q.admission.rateCredit = min(q.admission.rateCredit+elapsedMicros*uint64(rate), 1_000_000*uint64(max(rate, 1)))
-	q.admission.rateCreditAt = m.state.clock
+	q.admission.rateCredit = min(q.admission.rateCredit+uint64(elapsed)*uint64(rate), 1_000_000*uint64(max(rate, 1)))
+}
+
+// patiencePeriods is into how many periods the queue divides its patience, which is half of the idle time of a session.
+const patiencePeriods = 8
+
+// ageArrivals moves recentArrivals on by the time that has elapsed.
+func (a *admissionState) ageArrivals(idleMs uint32, elapsed holdfast.Clock) {
+	period := clockFromMs(idleMs) / (2 * patiencePeriods)
+	a.periodAge += elapsed
+	ended := min(a.periodAge/period, patiencePeriods)
+	a.periodAge %= period
+	copy(a.recentArrivals[ended:], a.recentArrivals[:])
+	clear(a.recentArrivals[:ended])
+}
+
+// activeSessions estimates how many of the visitors without a hold are still choosing seats. The queue keeps seats for a visitor
+// only within its patience, whatever activity they report, so that idle sessions cannot block a sale.
+func (q *queueRecord) activeSessions() uint32 {
+	recent := uint32(0)
+	for _, n := range q.admission.recentArrivals {
+		recent += n
+	}
+	return min(q.idleSessions, recent)
 }
 
 // countCallable returns how many more visitors may be given their turn now, at most c.Count, and the limit that gave
@@ -255,9 +285,15 @@ func (m *Machine) countCallable(
 		return uint32(min(uint64(places-min(places, taken))*averageUnit/uint64(showUpRate), 1<<31))
 	}
 	buyers := buyersForFreeSeats(public, q.admission.ticketsPerOrder)
-	limit(callsToFill(buyers, q.idleSessions+expected), holdfast.LimitedByStock)
+	choosing := q.activeSessions() + expected
+	limit(callsToFill(buyers, choosing), holdfast.LimitedByStock)
+	// Entries that the draw has deferred do not race those before them for the seats, unless there are enough for all.
+	isScarce := uint64(free) < uint64(choosing+q.deferredSize)*uint64(e.rules.SeatsPerHold)
+	if front := q.frontSize(); q.deferredSize > 0 && isScarce && (q.calledUpTo < front || q.calledUpTo == front && choosing > 0) {
+		limit(uint32(front-q.calledUpTo), holdfast.LimitedByStock)
+	}
 	limit(callsToFill(ceiling, sessions+expected), holdfast.LimitedByCeiling)
-	if n == 0 && free > 0 && q.idleSessions+expected == 0 && sessions < ceiling {
+	if n == 0 && free > 0 && choosing == 0 && sessions < ceiling {
 		n = 1
 	}
 	if rate > 0 {

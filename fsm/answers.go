@@ -61,6 +61,9 @@ var machineAnswers = query.Table(
 		} else if slot := m.findAttempt(q.Hold, h.Attempt); slot != 0 {
 			h.Payment = string(m.state.payments.At(slot).ref())
 		}
+		if slot := m.findAttempt(q.Hold, h.Attempt); slot != 0 {
+			h.PaymentRefusal = m.state.payments.At(slot).Refusal
+		}
 		return query.HoldAnswer{Hold: h}, nil
 	}),
 	query.Answer(query.Quote, func(m *Machine, c *query.Call, q query.QuoteRequest) (holdfast.Quote, error) {
@@ -117,6 +120,7 @@ var machineAnswers = query.Table(
 		}),
 	query.Answer(query.Ballot, answerBallot),
 	query.Answer(query.BallotEntry, answerBallotEntry),
+	query.Answer(query.Entrants, answerEntrants),
 	query.Answer(query.Code, func(m *Machine, c *query.Call, q query.CodeRequest) (holdfast.Code, error) {
 		code, ok := m.Code(c.Event, q.Code)
 		if !ok {
@@ -136,7 +140,7 @@ var machineAnswers = query.Table(
 	}),
 	query.Answer(query.QueueEntry,
 		func(m *Machine, c *query.Call, q query.QueueEntryRequest) (holdfast.QueueEntry, error) {
-			entry, ok := m.QueueEntry(c.Event, q.Number, q.Key, q.Path)
+			entry, ok := m.QueueEntry(c.Event, &command.Proof{QueueNumber: q.Number, Key: q.Key, Path: q.Path, Network: q.Network})
 			if !ok {
 				return entry, &holdfast.Error{Kind: holdfast.NotFound, Message: holdfast.QueueProofInvalid.Error()}
 			}
@@ -234,6 +238,7 @@ var viewAnswers = query.Table(
 	query.Answer(query.OrderFeed, answerOrderFeed),
 	query.Answer(query.BallotDemand, answerBallotDemand),
 	query.Pages(query.BallotRecord, answerBallotRecord),
+	query.Answer(query.Review, answerReview),
 
 	query.Pages(query.Codes, func(sv *StateView, c *query.Call, q query.Range, send func([]holdfast.Code) error) error {
 		return query.InPages(sv.Codes(c.Event, q), codesPerPage, nil, send)
@@ -245,8 +250,10 @@ var viewAnswers = query.Table(
 			return query.NotFound("draw of", c.Event)
 		}
 		return query.InPages(slices.Values(record.Batches), joinBatchesPerPage, nil, func(part []draw.JoinBatch) error {
-			record.Batches = part
-			return send(*record)
+			page := *record
+			page.Batches = part
+			record.Weights = draw.Weights{} // only the first page has them
+			return send(page)
 		})
 	}),
 

@@ -15,6 +15,7 @@ import (
 //
 //	ballot_entries.go   the table of entries
 //	ballot_steps.go     the work that follows the close, a little in each log entry
+//	ballot_weights.go   the bounded weight of a network with many entries
 //	ballot_offers.go    finding seats for an entry, and offering them
 //	ballot_record.go    the lines of the public record
 //	ballot_view.go      the answers to reads
@@ -40,9 +41,12 @@ type ballot struct {
 	head      [][]byte // the record's lines before the entries
 	hashState []byte   // while it is BallotClosed: SHA-256 after the lines so far
 	// order has the slots of the entries: as in the record, and then by position, as far as the draw has come.
-	order    container.Array[uint32]
-	sealedMs int64 // wall clock; 0 while there is no record
-	digest   draw.Hash
+	order       container.Array[uint32]
+	sealedMs    int64 // wall clock; 0 while there is no record
+	digest      draw.Hash
+	crowds      ballotCrowds
+	banned      uint32 // entries that the record excludes because of a ban
+	abandonedMs int64  // wall clock; 0 unless it was abandoned after its seal
 
 	// From the draw on.
 	round              holdfast.BeaconRound // zero without a beacon
@@ -54,6 +58,7 @@ type ballot struct {
 	withdrawn          uint32                       // entries that were withdrawn after the close, without an offer
 	mailGap            holdfast.Clock               // between the mails of two offers
 	nextMailAt         holdfast.Clock
+	remindedMs         int64 // wall clock of the latest RemindWinners; 0: none
 
 	next      ballotCursors
 	steppedAt holdfast.Clock // when it had its latest step
@@ -67,6 +72,9 @@ type ballot struct {
 type ballotCursors struct {
 	seal, erase       uint32 // slots that are done
 	draw, offer, mail uint32 // indexes in ballot.order; but see ballot.mailsEnd
+	remind            uint32 // an index in ballot.order, once ballot.remindedMs is set
+	// deferred counts the entries that the shuffle has moved to the end of ballot.order.
+	deferred uint32
 	// firstWaiting is an index in ballot.order before which no entry waits. A search for returned seats begins there.
 	firstWaiting uint32
 }
@@ -88,6 +96,7 @@ func freezeBallots(ballots []*ballot, pin *container.Pin) (frozen []*ballot) {
 		c.entries = b.entries.freeze(pin)
 		c.order = b.order.Freeze(pin)
 		c.awards = b.awards.Freeze(pin)
+		c.crowds.entries = slices.Clone(b.crowds.entries)
 		c.halls = nil
 		for _, hall := range b.halls {
 			c.halls = append(c.halls, &event{spec: hall.spec, termsVersion: hall.termsVersion, units: hall.units.Freeze(pin)})
@@ -185,7 +194,8 @@ func (m *Machine) enterBallot(c *command.EnterBallot) holdfast.Outcome {
 		b.entries.setWish(slot, &wish)
 		return holdfast.OK
 	}
-	b.entries.add(ballotEntry{Buyer: c.Buyer, ID: c.Entry, Mail: mailPrefix(c.MailHash[:])}, &wish, c.Person)
+	b.entries.add(ballotEntry{Buyer: c.Buyer, ID: c.Entry, Mail: mailPrefix(c.MailHash[:]), Traits: entryTraitsOf(&c.Traits)},
+		&wish, c.Person)
 	return holdfast.OK
 }
 
@@ -217,7 +227,15 @@ func (m *Machine) checkEntry(e *event, b *ballot, slot uint32, c *command.EnterB
 	case w.Wheelchairs > 0 && !w.AllowSplit && int(w.Count) > int(w.Wheelchairs)*(1+eventspec.CompanionsPerSpaceMax):
 		return holdfast.CompanionAlone
 	}
-	return holdfast.OK
+	traits := entryTraitsOf(&c.Traits)
+	if slot != 0 {
+		traits = b.entries.At(slot).Traits
+	}
+	outcome := m.checkTraits(e, traits.all(), count, 0)
+	if outcome != holdfast.BuyerBanned && slot == 0 && b.entries.findMailbox(traits[holdfast.Mailbox]) != 0 {
+		return holdfast.MailboxHasEntry
+	}
+	return outcome
 }
 
 // checkEntryCode returns OK if the phase's audience includes the buyer. As in a waiting room, a code gives as many entries as it
@@ -320,6 +338,7 @@ func (b *ballot) erasePerson(slot uint32) {
 	}
 	b.entries.setData(slot, wish, nil)
 	b.entries.Edit(slot).Mail = mailPrefix{}
+	b.entries.eraseTraits(slot)
 }
 
 // findBallotEntry returns the ballot and the slot of the entry with an id; nil if there is none.
@@ -334,21 +353,60 @@ func (m *Machine) findBallotEntry(id holdfast.HoldID) (*ballot, uint32) {
 	return nil, 0
 }
 
+// isOfferToAnotherEntrant reports whether a hold of the event is a ballot's offer to someone other than this entrant.
+func (m *Machine) isOfferToAnotherEntrant(e *event, hold holdfast.HoldID, entrant holdfast.BuyerID) bool {
+	entry := m.entryOfOffer(e, hold)
+	return entry != nil && entry.Buyer != entrant
+}
+
+// entryOfOffer returns the entry to which a ballot has offered a hold of the event, or nil.
+func (m *Machine) entryOfOffer(e *event, hold holdfast.HoldID) *ballotEntry {
+	if !hold.IsMailedOffer() {
+		return nil
+	}
+	for _, b := range m.state.ballotsOfShow(e) {
+		for _, date := range m.state.showOf(e) { // the id of an entry names the date on which it was made
+			slot := b.entries.findID(hold.BallotEntry(date.id))
+			if slot != 0 && b.entries.At(slot).Date == e.id {
+				return b.entries.At(slot)
+			}
+		}
+	}
+	return nil
+}
+
+// remindWinners begins a pass that mails the entrants whose seats are held and not paid.
+func (m *Machine) remindWinners(c *command.RemindWinners) holdfast.Outcome {
+	e := m.event(c.Event)
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+	b := m.state.ballotOf(e, e.spec.BallotPhaseAt(m.state.wallMs))
+	if b == nil || b.state != holdfast.BallotDecided || b.ended {
+		return holdfast.BallotNotOpen
+	}
+	if b.remindedMs == 0 || m.state.wallMs-b.remindedMs >= holdfast.BallotReminderGap.Milliseconds() {
+		b.remindedMs = m.state.wallMs
+		b.next.remind = 0
+	}
+	return holdfast.OK
+}
+
 // mailsPerMinuteDefault is half of what an ordinary Stripe account takes.
 const mailsPerMinuteDefault = 600
 
-// drawBallot fixes the seed of a sealed ballot. The following steps shuffle its entries, and give them seats.
+// drawBallot fixes the seed of a sealed ballot. The following steps shuffle its entries, and give them seats. A paused
+// sale does not hold it up: the organizer could read the beacon meanwhile, and abandon a draw that they dislike.
 func (m *Machine) drawBallot(c *command.DrawBallot) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
 		return holdfast.EventUnknown
 	}
 	b := m.state.ballotOf(e, e.phaseIndex)
-	isPaused := func(date *event) bool { return date.saleState == holdfast.SalePaused }
 	switch {
 	case b != nil && b.drawnMs != 0:
 		return holdfast.OK
-	case b != nil && (m.state.pausedAfterRestore || slices.ContainsFunc(m.state.datesInBallot(e, &b.key), isPaused)):
+	case b != nil && m.state.pausedAfterRestore:
 		return holdfast.EventPaused
 	case b == nil || b.state != holdfast.BallotSealed:
 		return holdfast.BallotNotOpen
@@ -411,6 +469,9 @@ func (m *Machine) advanceBallots(e *event) {
 			b.ended = true
 			b.halls = nil
 			b.hashState = nil
+			if b.sealedMs != 0 {
+				b.abandonedMs = m.state.wallMs
+			}
 			m.setBallotState(b, holdfast.BallotAbandoned)
 		case b.state == holdfast.BallotOpen && m.state.wallMs >= b.key.ClosesMs:
 			m.closeBallot(b, dates)
@@ -424,6 +485,7 @@ func (m *Machine) advanceBallots(e *event) {
 func (m *Machine) setBallotState(b *ballot, to holdfast.BallotState) {
 	b.state = to
 	b.entries.byCode = nil
+	b.entries.byNetwork = nil
 	for _, date := range m.state.datesInBallot(m.event(b.host), &b.key) {
 		m.publishEventChange(date)
 	}

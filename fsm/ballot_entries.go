@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
-// This file stores the entries of a ballot. There can be millions, so an entry takes about 250 bytes, of which the encrypted
+// This file stores the entries of a ballot. There can be millions, so an entry takes about 300 bytes, of which the encrypted
 // address is 100.
 
 // ballotEntries is the table of a ballot's entries.
@@ -20,6 +20,8 @@ type ballotEntries struct {
 	// These are derived. A StateView has only scratch, of its own.
 	hashSeed      uint64
 	byBuyer, byID container.Index
+	byMailbox     container.Index                // without the entries whose mailbox is not known, or is erased
+	byNetwork     map[holdfast.Trait]uint32      // how many entries each has; only while the ballot is open
 	byCode        map[holdfast.AccessCode]uint32 // how many entries have each code; only while the ballot is open
 	scratch       entryData
 }
@@ -29,12 +31,19 @@ type ballotEntry struct {
 	Buyer     holdfast.BuyerID
 	ID        holdfast.HoldID
 	Mail      mailPrefix
+	Traits    entryTraits
+	Crowd     uint32           // see ballotCrowds; 0 if its network is not crowded
 	Data      uint32           // slot of its first chunk. The data is an entryWish, followed by the encrypted address.
 	Position  uint32           // in the draw, from 1; 0 until then
 	Date      holdfast.EventID // on which it was offered seats; if it waits, that date was cancelled
 	DataBytes uint16
 	State     entryState
 	Excluded  bool // at the close, its buyer could not have held the seats, so the first allocation skips it
+	Banned    bool // it is Excluded because staff had banned it
+}
+
+func (entry *ballotEntry) hasOffer() bool {
+	return entry.State == entryWon || entry.State == entryOffered
 }
 
 // mailPrefix is the start of a holdfast.MailHash: enough to find the few entries whose address must be decrypted.
@@ -164,16 +173,34 @@ func (t *ballotEntries) findID(id holdfast.HoldID) uint32 {
 	return t.byID.Find(container.HashID(t.hashSeed, id), func(slot uint32) bool { return t.At(slot).ID == id })
 }
 
+// findMailbox returns the slot of the entry with a mailbox, or 0.
+func (t *ballotEntries) findMailbox(mailbox holdfast.Trait) uint32 {
+	return t.byMailbox.Find(container.Hash(t.hashSeed, mailbox[:]), func(slot uint32) bool {
+		return t.At(slot).Traits[holdfast.Mailbox] == mailbox
+	})
+}
+
 func (t *ballotEntries) add(entry ballotEntry, wish *entryWish, person []byte) {
 	slot := t.Add(entry)
 	t.setData(slot, wish, person)
 	t.index(slot)
 	t.countCode(wish.code, +1)
+	countIn(&t.byNetwork, entry.Traits[holdfast.Network], +1)
 }
 
 func (t *ballotEntries) index(slot uint32) {
 	t.byBuyer.Add(container.HashID(t.hashSeed, t.At(slot).Buyer), slot)
 	t.byID.Add(container.HashID(t.hashSeed, t.At(slot).ID), slot)
+	if mailbox := t.At(slot).Traits[holdfast.Mailbox]; !mailbox.IsZero() {
+		t.byMailbox.Add(container.Hash(t.hashSeed, mailbox[:]), slot)
+	}
+}
+
+func (t *ballotEntries) eraseTraits(slot uint32) {
+	if mailbox := t.At(slot).Traits[holdfast.Mailbox]; !mailbox.IsZero() {
+		t.byMailbox.Remove(container.Hash(t.hashSeed, mailbox[:]), slot)
+	}
+	t.Edit(slot).Traits = entryTraits{}
 }
 
 // setWish replaces the wish of an entry in an open ballot.
@@ -188,6 +215,8 @@ func (t *ballotEntries) setWish(slot uint32, wish *entryWish) {
 func (t *ballotEntries) remove(slot uint32) {
 	entry := *t.At(slot)
 	t.countCode(t.wish(slot).code, -1)
+	countIn(&t.byNetwork, entry.Traits[holdfast.Network], -1)
+	t.eraseTraits(slot)
 	t.byBuyer.Remove(container.HashID(t.hashSeed, entry.Buyer), slot)
 	t.byID.Remove(container.HashID(t.hashSeed, entry.ID), slot)
 	dropChunks(&t.chunks, entry.Data)
@@ -195,15 +224,21 @@ func (t *ballotEntries) remove(slot uint32) {
 }
 
 func (t *ballotEntries) countCode(code holdfast.AccessCode, change int) {
-	if code == (holdfast.AccessCode{}) {
+	countIn(&t.byCode, code, change)
+}
+
+// countIn changes the count of a key, unless that is the zero value. The map keeps no counts of 0.
+func countIn[K comparable](counts *map[K]uint32, key K, change int) {
+	var none K
+	if key == none {
 		return
 	}
-	if t.byCode == nil {
-		t.byCode = map[holdfast.AccessCode]uint32{}
+	if *counts == nil {
+		*counts = map[K]uint32{}
 	}
-	t.byCode[code] += uint32(change)
-	if t.byCode[code] == 0 {
-		delete(t.byCode, code)
+	(*counts)[key] += uint32(change)
+	if (*counts)[key] == 0 {
+		delete(*counts, key)
 	}
 }
 

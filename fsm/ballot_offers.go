@@ -165,7 +165,27 @@ func (m *Machine) mayOffer(e *event, entry *ballotEntry, tickets uint32) bool {
 	id := entry.ID.BallotOffer(e.id)
 	state, queued := m.queueStateOf(m.findBuyer(e, entry.Buyer))
 	return !m.isIDInUse(id) && !m.hasOpenHold(e, entry.Buyer) && !(queued && isFinal(state)) &&
-		tickets <= e.remainingLimit(m.ticketsInShow(e, entry.Buyer))
+		tickets <= e.remainingLimit(m.ticketsInShow(e, entry.Buyer)) &&
+		m.checkTraits(e, entry.Traits.all(), tickets, 0) == holdfast.OK
+}
+
+// unpaidOfferOf returns the slot of the hold that an entry was offered, or 0 if it has none, or that has ended or is sold.
+func (m *Machine) unpaidOfferOf(entry *ballotEntry) uint32 {
+	if !entry.hasOffer() {
+		return 0
+	}
+	hold := m.findHold(entry.ID.BallotOffer(entry.Date))
+	if hold == 0 || m.state.holds.At(hold).State == holdfast.HoldSold {
+		return 0
+	}
+	return hold
+}
+
+// takeMailTime returns when the ballot's next paced mail may leave.
+func (b *ballot) takeMailTime(now holdfast.Clock) holdfast.Clock {
+	at := max(b.nextMailAt, now)
+	b.nextMailAt = at + b.mailGap
+	return at
 }
 
 // offer holds the seats of Machine.plan for an entry, and returns the hold's slot. The mail waits for its turn, so that the
@@ -177,8 +197,7 @@ func (s *entrySearch) offer(e *event, slot uint32, state entryState) uint32 {
 	entry.State = state
 	entry.Date = e.id
 	b.offers++
-	mailAt := max(b.nextMailAt, m.state.clock)
-	b.nextMailAt = mailAt + b.mailGap
+	mailAt := b.takeMailTime(m.state.clock)
 	m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationBallotOffer, Offer: entry.ID,
 		Event: m.event(b.host).index, NotBefore: mailAt, BlocksSeats: true, State: holdfast.EffectPending})
 
@@ -198,12 +217,11 @@ func (m *Machine) takeBackBallotOffers(e *event) {
 		offersLeft := b.offers
 		for index := uint32(0); !b.ended && offersLeft > 0 && index < b.next.draw; index++ {
 			entry := b.entries.At(*b.order.At(index))
-			if entry.State != entryWon && entry.State != entryOffered {
+			if !entry.hasOffer() {
 				continue
 			}
 			offersLeft--
-			hold := m.findHold(entry.ID.BallotOffer(e.id))
-			if entry.Date == e.id && hold != 0 && m.state.holds.At(hold).State != holdfast.HoldSold {
+			if entry.Date == e.id && m.unpaidOfferOf(entry) != 0 {
 				m.waitAgain(b, index)
 			}
 		}

@@ -24,7 +24,7 @@ func recordLine(name string, value any) []byte {
 	return append(line, '\n')
 }
 
-func ballotLine(spec *eventspec.Spec, key *eventspec.BallotKey) []byte {
+func ballotLine(spec *eventspec.Spec, key *eventspec.BallotKey, abandonedBefore int) []byte {
 	type beacon struct {
 		Kind      string `json:"kind"`
 		PublicKey string `json:"public_key,omitempty"`
@@ -32,14 +32,16 @@ func ballotLine(spec *eventspec.Spec, key *eventspec.BallotKey) []byte {
 		PeriodMs  uint32 `json:"period_ms"`
 	}
 	line := struct {
-		Format      int     `json:"format"`
-		Show        string  `json:"show"`
-		Phase       string  `json:"phase"`
-		OpensMs     int64   `json:"opens_ms"`
-		ClosesMs    int64   `json:"closes_ms"`
-		DrawDelayMs uint32  `json:"draw_delay_ms"`
-		Beacon      *beacon `json:"beacon,omitempty"`
-	}{ballotRecordFormat, spec.ShowName(), spec.Phases[spec.PhaseOfBallot(key)].Name, key.OpensMs, key.ClosesMs, key.DrawDelayMs, nil}
+		Format          int     `json:"format"`
+		Show            string  `json:"show"`
+		Phase           string  `json:"phase"`
+		OpensMs         int64   `json:"opens_ms"`
+		ClosesMs        int64   `json:"closes_ms"`
+		DrawDelayMs     uint32  `json:"draw_delay_ms"`
+		Beacon          *beacon `json:"beacon,omitempty"`
+		AbandonedBefore int     `json:"abandoned_before,omitempty"`
+	}{ballotRecordFormat, spec.ShowName(), spec.Phases[spec.PhaseOfBallot(key)].Name, key.OpensMs, key.ClosesMs, key.DrawDelayMs, nil,
+		abandonedBefore}
 	switch b := &key.Beacon; b.Kind {
 	case holdfast.BeaconQuicknet:
 		line.Beacon = &beacon{"quicknet", "", b.GenesisMs, b.PeriodMs}
@@ -188,7 +190,12 @@ func (l *entryLines) entry(slot uint32) []byte {
 			l.text("null")
 		}
 	})
-	l.flag(`,"excluded":true`, l.ballot.entries.At(slot).Excluded)
+	entry := l.ballot.entries.At(slot)
+	if entry.Crowd != 0 {
+		l.number(`,"network":`, int64(entry.Crowd))
+	}
+	l.flag(`,"excluded":true`, entry.Excluded)
+	l.flag(`,"banned":true`, entry.Banned)
 	l.text("}\n")
 	return l.line
 }
@@ -262,10 +269,12 @@ func (l *entryLines) list(before string, count int, writeItem func(i int)) {
 
 func (b *ballot) sealLine() []byte {
 	return recordLine("seal", struct {
-		AtMs    int64  `json:"at_ms"`
-		Entries int    `json:"entries"`
-		Round   uint64 `json:"round,omitempty"`
-	}{b.sealedMs, b.order.Len(), b.roundNumber()})
+		AtMs     int64  `json:"at_ms"`
+		Entries  int    `json:"entries"`
+		Networks uint32 `json:"networks,omitempty"`
+		Banned   uint32 `json:"banned,omitempty"`
+		Round    uint64 `json:"round,omitempty"`
+	}{b.sealedMs, b.order.Len(), b.crowds.networks, b.banned, b.roundNumber()})
 }
 
 func (b *ballot) drawLine() []byte {
@@ -298,8 +307,12 @@ func (b *ballot) sealedLines(yield func([]byte) bool) {
 	yield(b.sealLine())
 }
 
-// resultLines yields the remaining lines, if the ballot is decided.
+// resultLines yields the remaining lines, if the ballot is decided or abandoned.
 func (b *ballot) resultLines(yield func([]byte) bool) {
+	if b.abandonedMs != 0 {
+		yield(recordLine("abandoned", map[string]int64{"at_ms": b.abandonedMs}))
+		return
+	}
 	if b.state != holdfast.BallotDecided || !yield(b.drawLine()) {
 		return
 	}

@@ -6,7 +6,6 @@ import (
 	"hash"
 	"slices"
 
-	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/state/invariant"
@@ -62,7 +61,7 @@ func (m *Machine) hasUrgentBallot() bool {
 
 // hasWork reports whether a step would get a ballot of m.ballots further.
 func (m *Machine) hasWork(b *ballot) bool {
-	return !m.state.pausedAfterRestore && (b.isUrgent() || m.mayErase(b) || b.isOffering() || m.mayMailLosers(b))
+	return !m.state.pausedAfterRestore && (b.isUrgent() || m.mayErase(b) || b.isOffering() || m.mayMailLosers(b) || b.isReminding())
 }
 
 // mayErase reports whether the ballot has ended, and no mail needs its addresses any more.
@@ -93,6 +92,7 @@ func (m *Machine) continueBallots() {
 	default:
 		m.continueOffers(b, ballotStepsMax)
 		m.mailLosers(b)
+		m.continueReminders(b)
 	}
 }
 
@@ -101,7 +101,16 @@ func (m *Machine) closeBallot(b *ballot, dates []*event) {
 	for _, date := range dates {
 		b.sealedDates = append(b.sealedDates, date.id)
 	}
-	b.head = [][]byte{ballotLine(dates[0].spec, &b.key)}
+	if !dates[0].spec.Queue.Unweighted {
+		b.crowds = b.entries.findCrowds()
+	}
+	abandoned := 0
+	for _, earlier := range m.state.ballotsOfShow(dates[0]) {
+		if earlier.abandonedMs != 0 {
+			abandoned++
+		}
+	}
+	b.head = [][]byte{ballotLine(dates[0].spec, &b.key, abandoned)}
 	digest := sha256.New()
 	digest.Write(b.head[0])
 	b.saveHash(digest)
@@ -141,13 +150,14 @@ func (m *Machine) continueSeal(b *ballot) {
 		steps += hallUnitSteps * hall.units.Len()
 	}
 	lines := newEntryLines(b)
+	banSteps := m.banSteps(dates[0])
 	for len(b.halls) == len(dates) && int(b.next.seal) < b.entries.Slots() && steps < ballotStepsMax {
 		b.next.seal++
 		steps += entrySteps
 		if slot := b.next.seal; b.entries.Has(slot) {
 			m.sealEntry(b, dates, slot)
 			digest.Write(lines.entry(slot))
-			steps += entrySteps + 3*lookupSteps*len(dates)
+			steps += entrySteps + 3*lookupSteps*len(dates) + banSteps
 		}
 	}
 	if len(b.halls) < len(dates) || int(b.next.seal) < b.entries.Slots() {
@@ -158,7 +168,16 @@ func (m *Machine) continueSeal(b *ballot) {
 	digest.Write(b.sealLine())
 	digest.Sum(b.digest[:0])
 	b.hashState = nil
+	b.crowds.ids = nil
 	m.setBallotState(b, holdfast.BallotSealed)
+}
+
+// banSteps returns what isBanned costs for one entry of the event's show.
+func (m *Machine) banSteps(e *event) int {
+	if !m.state.hasDecisions(e) {
+		return 0
+	}
+	return holdfast.TraitKindCount * lookupSteps * (1 + len(e.otherDates))
 }
 
 // lastEntryMs returns the last instant at which the ballot took entries. Its prices and allocations are those of that instant.
@@ -208,6 +227,14 @@ func (m *Machine) sealEntry(b *ballot, dates []*event, slot uint32) {
 			b.entries.Edit(slot).Excluded = true
 		}
 	}
+	switch entry := b.entries.Edit(slot); {
+	case m.isBanned(dates[0], entry.Traits.all()):
+		entry.Excluded = true
+		entry.Banned = true
+		b.banned++
+	case !entry.Excluded:
+		entry.Crowd = b.crowds.add(entry.Traits[holdfast.Network])
+	}
 	if wish.code == (holdfast.AccessCode{}) && b.key.Audience == eventspec.ForEveryone {
 		return
 	}
@@ -233,14 +260,14 @@ func (m *Machine) continueDraw(b *ballot) {
 	}
 	seed := b.seed()
 	count := uint32(b.order.Len())
-	for ; b.next.draw < count && search.steps < ballotStepsMax; b.next.draw++ {
-		index := b.next.draw
-		partner := draw.SwapPartner(&seed, index, count)
-		slot := *b.order.At(partner)
-		*b.order.Edit(partner) = *b.order.At(index)
-		*b.order.Edit(index) = slot
-		b.entries.Edit(slot).Position = index + 1
+	for b.next.draw < count && search.steps < ballotStepsMax {
 		search.steps += entrySteps
+		if !b.shuffleStep(&seed) {
+			continue
+		}
+		index := b.next.draw
+		slot := *b.order.At(index)
+		b.entries.Edit(slot).Position = index + 1
 		if m.state.restoreEpoch != 0 {
 			m.creditRecoveredOrder(b, slot, dates...)
 			search.steps += lookupSteps * len(dates)
@@ -248,6 +275,7 @@ func (m *Machine) continueDraw(b *ballot) {
 		if !b.entries.At(slot).Excluded {
 			search.award(index)
 		}
+		b.next.draw++
 	}
 	if b.next.draw < count {
 		return
@@ -299,6 +327,23 @@ func (m *Machine) mailLosers(b *ballot) {
 func (m *Machine) mailLoser(b *ballot, slot uint32) {
 	m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationBallotLost, Offer: b.entries.At(slot).ID,
 		Event: m.event(b.host).index, State: holdfast.EffectPending})
+}
+
+// isReminding reports whether a pass of RemindWinners is under way.
+func (b *ballot) isReminding() bool {
+	return b.remindedMs != 0 && !b.ended && int(b.next.remind) < b.order.Len()
+}
+
+// continueReminders mails the next entrants whose seats are held and not paid, at the pace of the offers' mails.
+func (m *Machine) continueReminders(b *ballot) {
+	for steps := 0; b.isReminding() && steps < ballotStepsMax; b.next.remind++ {
+		steps += entrySteps
+		if entry := b.entries.At(*b.order.At(b.next.remind)); m.unpaidOfferOf(entry) != 0 {
+			m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationBallotReminder, Offer: entry.ID,
+				Event: m.event(b.host).index, NotBefore: b.takeMailTime(m.state.clock), State: holdfast.EffectPending})
+			steps += holdSteps
+		}
+	}
 }
 
 // eraseEntrants deletes the next addresses of a ballot that has ended. Frontends then destroy their keys.

@@ -49,7 +49,8 @@ func (s *state) ballotView(e *event, b *ballot) holdfast.Ballot {
 	v := holdfast.Ballot{State: b.state, Ended: b.ended, Entries: b.entries.Len(), Beacon: b.key.Beacon,
 		OpensAt: holdfast.WallTime(b.key.OpensMs), ClosesAt: holdfast.WallTime(b.key.ClosesMs),
 		DrawnAt: holdfast.WallTime(b.drawnMs), DecidedAt: holdfast.WallTime(b.decidedMs),
-		Winners: int(b.winners), Seats: b.awards.Len(), Offers: int(b.offers)}
+		Winners: int(b.winners), Seats: b.awards.Len(), Offers: int(b.offers),
+		AbandonedAt: holdfast.WallTime(b.abandonedMs), RemindedAt: holdfast.WallTime(b.remindedMs)}
 	if phase := e.spec.PhaseOfBallot(&b.key); phase >= 0 {
 		v.Phase = e.spec.Phases[phase].Name
 	}
@@ -60,6 +61,7 @@ func (s *state) ballotView(e *event, b *ballot) holdfast.Ballot {
 		v.Digest = b.digest
 		v.DrawAt = holdfast.WallTime(b.drawAtMs())
 		v.Round = b.roundNumber()
+		v.Banned = int(b.banned)
 	}
 	if b.drawnMs != 0 && !b.ended {
 		v.Waiting = b.entries.Len() - int(b.offers+b.withdrawn)
@@ -103,6 +105,9 @@ func (m *Machine) entryView(b *ballot, slot uint32) *holdfast.BallotEntry {
 	if entry.State == entryWaiting && !b.ended {
 		v.Obstacle = m.obstacleOf(b, entry.Buyer, wish)
 	}
+	if !b.ended && m.isBanned(m.event(b.host), entry.Traits.all()) {
+		v.Obstacle = holdfast.BuyerBanned
+	}
 	switch {
 	case entry.State == entryWithdrawn:
 		v.State = holdfast.BallotWithdrawn
@@ -131,6 +136,48 @@ func (m *Machine) entryView(b *ballot, slot uint32) *holdfast.BallotEntry {
 	default:
 		v.State = holdfast.BallotOffered
 		v.OfferEnds = holdfast.WallTime(m.state.wallMs + m.state.clock.Until(m.state.holds.At(hold).Deadline).Milliseconds())
+	}
+	return v
+}
+
+// These bound one page of entrants, which is read under the shard's lock.
+const (
+	entrantsPerPage  = 100
+	positionsPerPage = 1 << 16
+)
+
+func answerEntrants(m *Machine, c *query.Call, q query.EntrantsRequest) (page holdfast.EntrantPage, _ error) {
+	e := m.event(c.Event)
+	key, err := m.state.keyOfPhase(e, q.Phase)
+	if err != nil {
+		return page, err
+	}
+	b, err := m.state.ballotOrEmpty(e, key)
+	if err != nil {
+		return page, err
+	}
+	if !q.Mailbox.IsZero() {
+		if slot := b.entries.findMailbox(q.Mailbox); slot != 0 {
+			page.Entrants = append(page.Entrants, m.entrantView(b, slot))
+		}
+		return page, nil
+	}
+	for index := q.From; index < b.next.draw; index++ {
+		if len(page.Entrants) == entrantsPerPage || index-q.From == positionsPerPage {
+			page.Next = index
+			break
+		}
+		if slot := *b.order.At(index); b.entries.At(slot).hasOffer() {
+			page.Entrants = append(page.Entrants, m.entrantView(b, slot))
+		}
+	}
+	return page, nil
+}
+
+func (m *Machine) entrantView(b *ballot, slot uint32) holdfast.Entrant {
+	v := holdfast.Entrant{BallotEntry: *m.entryView(b, slot), Traits: *b.entries.At(slot).Traits.all()}
+	if v.State == holdfast.BallotBought {
+		v.Order = m.state.orders.At(m.state.holds.At(m.findHold(v.Offer)).Order).Code
 	}
 	return v
 }
@@ -236,10 +283,17 @@ func answerBallotDemand(sv *StateView, c *query.Call, q query.BallotRequest) (ho
 	}
 	tally := demandTally{BallotDemand: holdfast.BallotDemand{Ballot: s.ballotView(e, b), Currency: e.spec.Currency}}
 	tally.addSeats(b, dates)
+	offers := map[holdfast.HoldID]bool{}
 	for slot, entry := range b.entries.All() {
 		if entry.State != entryWithdrawn {
 			tally.addWish(b, b.entries.wish(slot))
 		}
+		if entry.hasOffer() {
+			offers[entry.ID.BallotOffer(entry.Date)] = true
+		}
+	}
+	if len(offers) > 0 {
+		tally.addOffers(s, dates, offers)
 	}
 	return tally.finish(), nil
 }
@@ -253,6 +307,22 @@ type demandTally struct {
 	sectionPrices map[string]int64
 	// The First of these rows counts the entries that name none. Their Accepted counts those that accept any.
 	anyDate, anySection holdfast.DemandRow
+}
+
+// addOffers counts which of the ballot's offers are paid, and which are still held.
+func (t *demandTally) addOffers(s *state, dates []*event, offers map[holdfast.HoldID]bool) {
+	for _, date := range dates {
+		for _, o := range s.ordersOf(date) {
+			if offers[s.holds.At(o.Hold).ID] {
+				t.Paid++
+			}
+		}
+		for h := range s.unsoldHoldsOf(date) {
+			if offers[h.ID] {
+				t.Unpaid++
+			}
+		}
+	}
 }
 
 // addSeats makes the rows, with the free seats that the ballot sells.

@@ -43,14 +43,16 @@ func (m *Machine) cancelEvent(e *event, c *command.CancelEvent) holdfast.Outcome
 	return holdfast.OK
 }
 
-// notifyOrRefund notifies one order's buyer of a change of the event, and refunds the order if the event is
-// cancelled. It returns false if the order has no valid tickets for the event.
+// notifyOrRefund notifies one order's buyer of a change of the event, and refunds the order if the event or
+// its group is cancelled. It returns false if the order has no valid tickets for the event.
 func (m *Machine) notifyOrRefund(e *event, order uint32, reason holdfast.NotificationReason) bool {
 	o := *m.state.orders.At(order)
 	h := m.state.holds.At(o.Hold)
 	switch {
 	case h.Event != e.index || m.state.ownTickets(&o) == 0:
 		return false
+	case reason == holdfast.NotificationBanned:
+		return m.cancelIfBanned(e, order)
 	case reason == holdfast.NotificationMessage:
 		m.mailMessage(e, order)
 		return true

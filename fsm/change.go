@@ -48,6 +48,7 @@ var (
 	changeCaptureFailed    = booked(holdfast.LedgerCaptureFailed, holdfast.NotificationUnpaid, mailsAll)
 	changePaidAgain        = booked(holdfast.LedgerSale, holdfast.NotificationPaid, mailsAll)
 	changeCancelled        = listed(holdfast.HistoryCancelled, holdfast.NotificationCancelled, mailsAll)
+	changeBanned           = listed(holdfast.HistoryBanned, holdfast.NotificationBanned, mailsBuyer|itemized)
 	changeInvoicePaid      = booked(holdfast.LedgerInvoicePaid, holdfast.NotificationInvoicePaid, 0)
 	changeInvoiceCancelled = booked(holdfast.LedgerInvoiceCancelled, holdfast.NotificationCancelled, mailsAll)
 

@@ -51,7 +51,9 @@ func (c *checker) checkBallotEntries(b *ballot) {
 		}
 		c.require(t.findBuyer(entry.Buyer) == slot && t.findID(entry.ID) == slot, RuleIndex,
 			"%s is not the only entry of its buyer, or is not indexed", entry.ID)
-		c.require(len(data.person) == 0 || entry.State != entryWithdrawn && slot > b.next.erase, RulePerson,
+		mailbox := entry.Traits[holdfast.Mailbox]
+		c.require(mailbox.IsZero() || t.findMailbox(mailbox) == slot, RuleIndex, "%s is not the only entry of its mailbox", entry.ID)
+		c.require(len(data.person) == 0 && entry.Traits == entryTraits{} || entry.State != entryWithdrawn && slot > b.next.erase, RulePerson,
 			"there is personal data of %s, which has ended for good", entry.ID)
 		c.require(entry.Position <= b.next.draw && (entry.Position == 0 || *b.order.At(entry.Position - 1) == slot), RuleBallot,
 			"%s has the position %d, which is not its own", entry.ID, entry.Position)

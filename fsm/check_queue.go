@@ -127,7 +127,7 @@ func (c *checker) checkDraw(e *event) {
 	}
 	c.require(issued == q.entryCount && q.batches.Len() <= holdfast.JoinBatchesMax, RuleQueue,
 		"%s has %d entries, but its %d batches have %d", e.id, q.entryCount, q.batches.Len(), issued)
-	c.require(chain == q.batchChain && q.drawSize <= issued, RuleQueue,
+	c.require(q.weights.Seal(chain) == q.batchChain && q.drawSize <= issued, RuleQueue,
 		"%s: the hash chain of the %d participants differs", e.id, q.drawSize)
 	c.require(q.commitment == draw.Commitment(e.id, q.secret), RuleQueue,
 		"%s: the commitment does not fit the secret", e.id)

@@ -48,6 +48,12 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 		}
 	}
 
+	if !repeated && h.State != holdfast.HoldSold { // the sale checks again, with the card
+		traits := m.traitsOfBuyer(e, h.ID, c.Traits)
+		if o := m.checkTraitsOfHold(e, h, &traits); o != holdfast.OK {
+			return o
+		}
+	}
 	wasOpen := h.State == holdfast.HoldHeld
 	firstAttempt := h.Attempt == 0
 	if e.paymentRules.Enabled() && !repeated {
@@ -76,24 +82,32 @@ func (m *Machine) cancelPayment(c *command.CancelPayment) holdfast.Outcome {
 	if o != holdfast.OK {
 		return o
 	}
-	h := *m.state.holds.At(slot)
-	if o := m.checkMayChange(&h, c.Buyer); o != holdfast.HoldInPayment {
+	if o := m.checkMayChange(m.state.holds.At(slot), c.Buyer); o != holdfast.HoldInPayment {
 		return o
 	}
+	m.cancelAttempt(e, slot)
+	return holdfast.OK
+}
+
+// cancelAttempt voids the payment attempt of a hold or an unpaid order. A hold is open again, unless its time is over.
+func (m *Machine) cancelAttempt(e *event, slot uint32) {
+	h := *m.state.holds.At(slot)
 
 	if payment := m.currentPayment(&h); payment != 0 {
 		// Forget which seats the payment was for. If it still succeeds later, it is refunded instead of buying them.
 		dropChunks(&m.state.chunks, m.state.payments.At(payment).Seats)
 		m.state.payments.Edit(payment).Seats = 0
 	}
-	if h.State != holdfast.HoldPaying {
+	switch h.State {
+	case holdfast.HoldSold:
+		m.abandonAttempt(&h)
+	case holdfast.HoldPaying:
+		m.abandonAttempt(&h)
+		m.transitionUnits(e, slot, holdfast.Paying, holdfast.Held)
+		m.state.holds.Edit(slot).State = holdfast.HoldHeld
+	default:
 		m.expireHold(slot)
-		return holdfast.OK
 	}
-	m.abandonAttempt(&h)
-	m.transitionUnits(e, slot, holdfast.Paying, holdfast.Held)
-	m.state.holds.Edit(slot).State = holdfast.HoldHeld
-	return holdfast.OK
 }
 
 // checkAttempt returns the price breakdown for a payment attempt, and OK if the attempt may begin. repeated is true if
@@ -183,6 +197,7 @@ func (m *Machine) beginAttempt(e *event, slot uint32, c *command.BeginPayment, q
 		Hold:      h.ID,
 		Buyer:     c.Buyer,
 		MailHash:  c.MailHash,
+		Traits:    m.traitsOfBuyer(e, h.ID, c.Traits),
 		Quote:     quote,
 		Attempt:   c.Attempt,
 		Event:     e.index,

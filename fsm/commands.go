@@ -64,6 +64,8 @@ var handlers = byKind(
 	newHandler((*Machine).enterBallot, nil),
 	newHandler((*Machine).leaveBallot, nil),
 	newHandler((*Machine).drawBallot, nil),
+	newHandler((*Machine).remindWinners, nil),
+	newHandler((*Machine).decideGroup, nil),
 
 	withHoldInResult(newHandler((*Machine).attachPayment, nil)),
 	withHoldInResult(newHandler((*Machine).failPayment, nil)),

@@ -80,7 +80,7 @@ func (q *queue) admitUntil(i int) (seconds int) {
 
 func (q *queue) entryView(i int) holdfast.QueueEntry {
 	p := q.proof(i)
-	v, _ := q.m.QueueEntry(theEvent, p.QueueNumber, p.Key, p.Path)
+	v, _ := q.m.QueueEntry(theEvent, &command.Proof{QueueNumber: p.QueueNumber, Key: p.Key, Path: p.Path})
 	return v
 }
 
@@ -169,7 +169,7 @@ func TestOneKeyIsOneVisitor(t *testing.T) {
 		}
 		position := func(entry int) holdfast.QueuePosition {
 			p := proof(entry)
-			v, _ := q.m.QueueEntry(theEvent, p.QueueNumber, p.Key, nil)
+			v, _ := q.m.QueueEntry(theEvent, &command.Proof{QueueNumber: p.QueueNumber, Key: p.Key, Path: nil})
 			return v.Position
 		}
 		join(12)

@@ -58,11 +58,14 @@ type eventLife struct {
 	// Season is the first of the dates that were on sale together with this one; 0 if that is the show's first. Only they
 	// can share a waiting room, so that a revival gets a new draw.
 	Season holdfast.EventID `cbor:"29,keyasint,omitzero"`
+
+	// Decisions are those of staff about groups of buyers, sorted by group: see ban.go. The slice is replaced, never changed.
+	Decisions []decision `cbor:"30,keyasint,omitempty"`
 }
 
 // lifeBytesMax limits an encoded eventLife. A remembered seat has up to four names.
 const lifeBytesMax = keptOffMax*(4*holdfast.LabelBytesMax+32) + cashiersMax*(command.AuthorBytesMax+2) +
-	letterheadsMax*letterheadBytesMax + dateMovesMax*dateMoveBytesMax + wordsBytesMax + mailedBytesMax + 1<<20
+	letterheadsMax*letterheadBytesMax + dateMovesMax*dateMoveBytesMax + wordsBytesMax + mailedBytesMax + decisionsBytesMax + 1<<20
 
 func (l *eventLife) write(f *frame.Writer) {
 	packed := codec.Append(nil, l)
@@ -92,7 +95,7 @@ func (l *eventLife) read(f *frame.Reader) {
 func (l *eventLife) withinLimits() bool {
 	return len(l.Postponements) <= postponementsMax+1 && len(l.Allocated)+len(l.RemovedBlocks) <= keptOffMax &&
 		len(l.Refusals) <= refusalsMax && len(l.Cashiers) <= cashiersMax && len(l.Letterheads) <= letterheadsMax &&
-		len(l.Moves) <= dateMovesMax && l.messagesWithinLimits()
+		len(l.Moves) <= dateMovesMax && l.messagesWithinLimits() && l.hasValidDecisions()
 }
 
 // liveEvent returns the event with this id; nil if the shard does not have it, or if it is deleted.

@@ -114,8 +114,10 @@ func (m *Machine) recoverPurchase(e *event, c *command.ReportUnmatchedPayment) b
 		ended = append(ended, own)
 		if earlier := m.findAttempt(c.Hold, m.state.holds.At(own).Attempt); earlier != 0 {
 			p.MailHash = m.state.payments.At(earlier).MailHash
+			p.Traits = m.state.payments.At(earlier).Traits
 		}
 	}
+	p.Traits[holdfast.Card] = c.Card
 	for _, unit := range bought.units {
 		if e.units.State(unit) == holdfast.Blocked {
 			return false

@@ -137,6 +137,8 @@ func (s *state) dueEffectView(slot uint32) holdfast.Effect {
 		v.Text = life.PostponementText
 	case x.Reason == holdfast.NotificationEventCancelled:
 		v.Text = life.CancellationText
+	case x.Reason == holdfast.NotificationBanned:
+		v.Text = s.strictestBan(s.events[x.Event], s.traitsOf(s.orders.At(x.Order))).Appeal
 	}
 	return v
 }

@@ -115,7 +115,7 @@ func (m *Machine) moveTickets(c *command.MoveTickets) holdfast.Outcome {
 		to.units.SetPrice(unit, to.units.PriceType(unit), 0)
 	}
 	newOrder := m.makeOrder(to, newSlot, orderRecord{Kind: holdfast.SoldByMove, State: holdfast.OrderPaid},
-		orderDetails{Quote: m.quote(to, h, nil), MailHash: c.MailHash}, "")
+		orderDetails{Quote: m.quote(to, h, nil), MailHash: c.MailHash, Traits: *m.state.traitsOf(m.state.orders.At(order))}, "")
 	first := m.state.orders.At(payer)
 	m.editDetails(newOrder).PayerByHand = first.Payment == 0 && m.state.detailsOf(first).Quote.TotalMinor > 0
 	m.giveOrderTo(to, newSlot, m.state.buyers.At(m.state.holds.At(slot).Buyer).ID)

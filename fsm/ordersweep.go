@@ -26,7 +26,8 @@ func (a orderSweep) running() bool { return a.next < a.end }
 
 // sweepReasons lists what an event's sweeps tell the buyers, in the order in which they run.
 var sweepReasons = [...]holdfast.NotificationReason{holdfast.NotificationEventCancelled, holdfast.NotificationPostponed,
-	holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged, holdfast.NotificationMessage}
+	holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged, holdfast.NotificationBanned,
+	holdfast.NotificationMessage}
 
 // orderSweeps has a sweep for each of sweepReasons.
 type orderSweeps [len(sweepReasons)]orderSweep

@@ -73,8 +73,10 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 		}
 	}
 	if b, entry := m.findBallotEntry(c.Hold); b != nil && c.Hold.Event() == e.id {
+		m.eraseDecisionsOn(e, b.entries.At(entry).Traits.all())
 		m.withdrawEntry(b, entry)
 	}
+	m.eraseTraits(e, c.Hold)
 	latePayment := m.findLateCapture(c.Hold)
 	if slot != 0 || c.Hold.IsTransfer() && c.Hold.Event() == e.id ||
 		latePayment != 0 && m.state.payments.At(latePayment).Event == e.index {

@@ -23,7 +23,7 @@ import (
 // The draw is a lottery among the N visitors who join before a cut-off time. It is not a shuffle: a visitor's position
 // is a hash of their key and the draw's public seed, reduced to the range 0 to N-1. So each browser can compute its own
 // position. Visitors who get the same position have their turn together. Later visitors follow in order of arrival.
-// Package draw defines the hashes.
+// Package draw defines the hashes, and network.go bounds the weight of a network with many visitors.
 
 // openQueue creates the event's queue and publishes a hash of the draw's secret, so that the secret cannot be changed
 // later. Visitors can join at once, or from the scheduled opening time.
@@ -72,12 +72,14 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	batch := draw.JoinBatch{Base: holdfast.QueueNumber(q.entryCount), Count: uint32(c.Count), Root: c.Root}
 	var newVisitors []draw.Hash
 	var codes []holdfast.AccessCode
+	networks := c.Networks
 	if len(c.Leaves) > 0 {
 		if newVisitors, codes = m.acceptVisitors(e, c); len(newVisitors) == 0 {
 			return holdfast.OK
 		}
 		batch.Count = uint32(len(newVisitors))
 		batch.Root = draw.Root(newVisitors)
+		networks = networksOf(c, newVisitors)
 	}
 	if q.batches.Len() >= m.limit(holdfast.JoinBatchesMax) ||
 		q.listedJoins.Len()+len(newVisitors) > holdfast.ListedJoinsMax {
@@ -87,7 +89,10 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 		return holdfast.CodeRequired
 	}
 
-	q.listedJoins.Add(batch.Base, newVisitors)
+	q.listedJoins.Add(batch.Base, newVisitors, networks)
+	for i, network := range networks {
+		q.networks.addEntry(network, batch.Base+holdfast.QueueNumber(i))
+	}
 	for i, code := range codes {
 		q.listedJoins.SetCode(newVisitors[i], code)
 	}
@@ -100,6 +105,15 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	q.tail = max(q.tail, holdfast.QueuePosition(q.entryCount))
 	m.markQueueChanged(e)
 	return holdfast.OK
+}
+
+// networksOf returns the networks of some of the visitors that a batch lists.
+func networksOf(c *command.JoinBatch, leaves []draw.Hash) []holdfast.Trait {
+	networks := make([]holdfast.Trait, len(leaves))
+	for i := 0; i < len(leaves) && len(c.Networks) > 0; i++ {
+		networks[i] = c.Networks[slices.Index(c.Leaves, leaves[i])]
+	}
+	return networks
 }
 
 // acceptVisitors returns the listed visitors who get a new entry and, in a phase for buyers with codes, their codes.
@@ -299,6 +313,7 @@ func (e *event) drawRecord() *draw.Record {
 	r.FrozenMs = q.cutOffMs
 	r.Participants = q.drawSize
 	r.Chain = q.batchChain
+	r.Weights = q.weights
 	for i := range uint32(q.batches.Len()) {
 		if batch := q.batches.At(i); uint32(batch.Base) < q.drawSize {
 			r.Batches = append(r.Batches, *batch)

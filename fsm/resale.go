@@ -112,6 +112,8 @@ func (m *Machine) withdrawReturn(c *command.WithdrawReturn) holdfast.Outcome {
 		return holdfast.OK
 	case !ticket.Extra && m.remainingLimit(t.e, m.state.buyers.At(buyer).ID, m.state.buyers.At(buyer).Tickets) == 0:
 		return holdfast.BuyerOverLimit
+	case !ticket.Extra && m.checkTraits(t.e, m.state.traitsOf(o), t.e.ticketCount(m.state.holds.At(o.Hold))+1, t.order) != holdfast.OK:
+		return holdfast.BuyerOverLimit
 	case t.e.units.State(ticket.Seat) != holdfast.Free:
 		return holdfast.SeatTaken
 	}

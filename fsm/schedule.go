@@ -36,6 +36,8 @@ func (m *Machine) cutOffDraw(e *event) {
 	e.queue.pastCutOff = true
 	e.queue.cutOffMs = m.state.wallMs
 	e.queue.drawSize = e.queue.entryCount
+	e.queue.setWeights(m.weighNetworks(e))
+	e.queue.batchChain = e.queue.weights.Seal(e.queue.batchChain)
 	m.markQueueChanged(e)
 }
 

@@ -27,6 +27,20 @@ func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
 		return o
 	}
 
+	traits := m.traitsOfSale(h, payment, c)
+	refusal := m.checkTraitsOfHold(e, h, &traits)
+	if payment != 0 && c.SaleKind == holdfast.SoldByPayment {
+		m.state.payments.Edit(payment).Traits = traits
+		if refusal != holdfast.OK { // the buyer's money must not stay reserved until the hold expires
+			m.state.payments.Edit(payment).Refusal = refusal
+			m.attachRef(payment, c.Payment)
+			m.cancelAttempt(e, slot)
+		}
+	}
+	if refusal != holdfast.OK {
+		return refusal
+	}
+
 	switch {
 	case h.State == holdfast.HoldSold:
 		m.replacePayment(e, slot, payment, c.Payment)
@@ -38,6 +52,23 @@ func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
 		m.sellWithoutPayment(e, slot, payment, c)
 	}
 	return holdfast.OK
+}
+
+// traitsOfSale returns the traits that a hold's order would have. payment is the slot of its current attempt, or 0.
+func (m *Machine) traitsOfSale(h *holdRecord, payment uint32, c *command.Sell) holdfast.Traits {
+	switch {
+	case c.SaleKind.ByStaff():
+		return noTraits
+	case h.State == holdfast.HoldSold:
+		return m.state.traitsToPayAgain(h, c.Traits[holdfast.Card])
+	case payment == 0:
+		return m.traitsOfBuyer(m.state.events[h.Event], h.ID, c.Traits)
+	}
+	traits := m.state.payments.At(payment).Traits
+	if c.SaleKind == holdfast.SoldByPayment {
+		traits[holdfast.Card] = c.Traits[holdfast.Card]
+	}
+	return traits
 }
 
 // paysUnpaidOrder reports whether the command is a new payment for an order whose capture failed.
@@ -141,6 +172,10 @@ func (m *Machine) replacePayment(e *event, slot, payment uint32, ref string) {
 		m.state.detailsOf(o).TicketVersion == 0 {
 		m.setMailHash(order, c)
 	}
+	if before, traits := *m.state.traitsOf(o), m.state.payments.At(payment).Traits; traits != before {
+		m.editDetails(order).Traits = traits
+		e.ordersByTrait.add(order, &traits, &before)
+	}
 	m.holdTimers.Remove(slot)
 	m.state.holds.Edit(slot).Deadline = 0
 	value := m.state.valueOf(o)
@@ -187,6 +222,8 @@ func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.
 		details.Cashier = e.cashierNumber(m.author)
 		details.InvoiceOpen = c.InvoiceOpen && details.Quote.TotalMinor > 0
 		details.Invoiced = details.InvoiceOpen
+	} else {
+		details.Traits = m.traitsOfBuyer(e, h.ID, c.Traits)
 	}
 	switch {
 	case payment != 0:
@@ -211,7 +248,7 @@ func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.
 }
 
 func detailsFromPayment(p *paymentRecord) orderDetails {
-	return orderDetails{Quote: p.Quote, Promo: p.Promo, MailHash: p.MailHash}
+	return orderDetails{Quote: p.Quote, Promo: p.Promo, MailHash: p.MailHash, Traits: p.Traits}
 }
 
 // makeOrder turns a hold into an order with tickets, and marks its seats as sold.
@@ -280,6 +317,7 @@ func (m *Machine) addOrder(e *event, o orderRecord) uint32 {
 		m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
 	}
 	e.orders = append(e.orders, slot)
+	e.ordersByTrait.add(slot, m.state.traitsOf(&o), &noTraits)
 	m.state.indexNewOrder(slot)
 	m.orderChanged(slot)
 	buyerSlot := m.state.holds.At(o.Hold).Buyer

@@ -80,8 +80,8 @@ func (e *event) validProof(proof *command.Proof) bool {
 
 // drawnPosition computes the position that the draw gave to a queue entry. A position can change later, so if the
 // visitor has a buyer record, use that record's QueuePosition instead.
-func (q *queueRecord) drawnPosition(number holdfast.QueueNumber, key holdfast.QueueKey) holdfast.QueuePosition {
-	return draw.Position(q.seed, q.drawSize, number, key)
+func (q *queueRecord) drawnPosition(p *command.Proof) holdfast.QueuePosition {
+	return q.weights.Position(q.seed, q.drawSize, q.deferredSize, p.QueueNumber, p.Key, p.Network)
 }
 
 // startSession starts a shopping session for a visitor whose turn has come, or returns the reason for refusing. A
@@ -107,7 +107,7 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 	case hasEntry && isFinal(state):
 		return holdfast.QueueEntryUsed
 	}
-	position := q.drawnPosition(c.QueueNumber, c.Key)
+	position := q.drawnPosition(&c.Proof)
 	if hasEntry {
 		position = m.state.buyers.At(slot).QueuePosition
 	}
@@ -115,6 +115,9 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 	switch turn, _ := q.turnState(position, m.state.clock, rules.CallMs); {
 	case turn == holdfast.EntryWaiting:
 		return holdfast.TurnPending
+	case state == holdfast.EntryWaiting && e.mustGiveWay(position, c.Network):
+		m.deferTurn(e, m.ensureQueueEntry(e, &c.Proof), position)
+		return holdfast.TurnDeferred
 	case turn == holdfast.EntryNoShow && state != holdfast.EntryOffered:
 		m.requeue(e, m.ensureQueueEntry(e, &c.Proof))
 		return holdfast.TurnMissed
@@ -126,8 +129,10 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 		// The buyer still has a hold from an earlier phase of the sale. Refuse to start a shopping session, because the
 		// end of that old hold would also end the new session.
 		return holdfast.BuyerHasHold
+	case m.isBanned(e, &holdfast.Traits{holdfast.Network: c.Network}):
+		return holdfast.BuyerBanned
 	}
-
+	q.networks.addTurn(c.Network)
 	m.openSession(e, m.ensureQueueEntry(e, &c.Proof), position)
 	return holdfast.OK
 }
@@ -175,7 +180,7 @@ func (m *Machine) ensureQueueEntry(e *event, p *command.Proof) (slot uint32) {
 		b := m.state.buyers.Edit(slot)
 		b.QueueNumber = p.QueueNumber
 		if e.queue.drawn {
-			b.QueuePosition = e.queue.drawnPosition(p.QueueNumber, p.Key)
+			b.QueuePosition = e.queue.drawnPosition(p)
 		}
 		m.setQueueState(e, slot, holdfast.EntryWaiting)
 	}
@@ -235,6 +240,13 @@ func (m *Machine) moveToBack(e *event, slot uint32) {
 	q := e.queue
 	m.state.buyers.Edit(slot).QueuePosition = max(q.tail, q.calledUpTo)
 	q.tail = max(q.tail, q.calledUpTo) + 1
+}
+
+// deferTurn sends a visitor to the back whose turn has come at a position. The queue no longer expects them, and calls another.
+func (m *Machine) deferTurn(e *event, slot uint32, position holdfast.QueuePosition) {
+	e.queue.admission.recordAnswer(position)
+	m.moveToBack(e, slot)
+	m.setQueueState(e, slot, holdfast.EntryRequeued)
 }
 
 // requeue gives a visitor who missed a turn a new position.
@@ -359,7 +371,7 @@ func (m *Machine) addQueueEntryToResult(e *event, p *command.Proof) {
 	if e == nil || !e.validProof(p) {
 		return
 	}
-	v, _ := m.QueueEntry(e.id, p.QueueNumber, p.Key, p.Path)
+	v, _ := m.QueueEntry(e.id, p)
 	r := &m.output.result
 	r.QueueNumber = v.Number
 	r.Position = v.Position
@@ -406,18 +418,15 @@ func (m *Machine) hasOpenTurns(e *event) bool {
 	return latest.calledAt+clockFromMs(e.queueRules().CallMs) > m.state.clock
 }
 
-// QueueEntry returns the state of a queue entry. It returns false unless key and the Merkle path prove that the caller
-// owns the entry.
-func (m *Machine) QueueEntry(
-	id holdfast.EventID, number holdfast.QueueNumber, key holdfast.QueueKey, path [][32]byte,
-) (holdfast.QueueEntry, bool) {
+// QueueEntry returns the state of a queue entry. It returns false unless the proof is valid.
+func (m *Machine) QueueEntry(id holdfast.EventID, p *command.Proof) (holdfast.QueueEntry, bool) {
 	e := m.event(id)
-	if e == nil || !e.validProof(&command.Proof{QueueNumber: number, Key: key, Path: path}) {
+	if e == nil || !e.validProof(p) {
 		return holdfast.QueueEntry{}, false
 	}
 	q := e.queue
-	v := holdfast.QueueEntry{Event: e.ref(), Number: number, CalledUpTo: q.calledUpTo, Drawn: q.drawn}
-	slot := m.findBuyer(e, key.Buyer())
+	v := holdfast.QueueEntry{Event: e.ref(), Number: p.QueueNumber, CalledUpTo: q.calledUpTo, Drawn: q.drawn}
+	slot := m.findBuyer(e, p.Key.Buyer())
 	if state, ok := m.queueStateOf(slot); ok {
 		b := m.state.buyers.At(slot)
 		v.Number = b.QueueNumber
@@ -427,7 +436,7 @@ func (m *Machine) QueueEntry(
 		v.Waitlisted = b.WaitlistSlot != 0
 		v.WaitlistRank = e.waitlistRank(m, b.WaitlistSlot)
 	} else if v.Drawn {
-		v.Position = q.drawnPosition(number, key)
+		v.Position = q.drawnPosition(p)
 		v.State, v.Until = q.turnState(v.Position, m.state.clock, e.queueRules().CallMs)
 	}
 	v.Remaining = m.state.clock.Until(v.Until)

@@ -168,7 +168,7 @@ func (m *Machine) failEffect(slot uint32, c *command.AckEffect) {
 	case effect.Kind == holdfast.EffectCapture:
 		m.markPaymentFailed(effect.Payment)
 	case effect.Kind == holdfast.EffectVoid && c.Amount.AmountMinor > 0:
-		m.handleCaptureBeforeVoid(effect.Payment, c.Amount.AmountMinor)
+		m.handleCaptureBeforeVoid(effect.Payment, c.Amount.AmountMinor, c.Card)
 	case effect.Kind == holdfast.EffectRefund && m.state.payments.At(effect.Payment).ChargebackLoss > 0:
 		m.settleByChargeback(slot)
 	default:
@@ -212,12 +212,14 @@ func (m *Machine) settleByChargeback(slot uint32) {
 }
 
 // handleCaptureBeforeVoid handles a payment that could not be voided because the buyer had already been charged. If the
-// hold still has its seats, they are sold to the buyer. Otherwise captureUnmatched handles the money.
-func (m *Machine) handleCaptureBeforeVoid(payment uint32, amount int64) {
-	p := m.state.payments.At(payment)
+// hold still has its seats, and the buyer may have them, they are sold. Otherwise captureUnmatched handles the money.
+func (m *Machine) handleCaptureBeforeVoid(payment uint32, amount int64, card holdfast.Trait) {
+	p := m.state.payments.Edit(payment)
+	p.Traits[holdfast.Card] = cmp.Or(card, p.Traits[holdfast.Card])
 	slot := m.findHold(p.Hold)
 	if p.isOpen() && amount == p.Quote.TotalMinor && slot != 0 &&
-		m.state.holds.At(slot).State == holdfast.HoldCancelling {
+		m.state.holds.At(slot).State == holdfast.HoldCancelling &&
+		m.checkTraitsOfHold(m.state.events[p.Event], m.state.holds.At(slot), &p.Traits) == holdfast.OK {
 		m.sellPaid(m.state.events[p.Event], slot, payment, string(p.ref()))
 		return
 	}

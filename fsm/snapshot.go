@@ -371,6 +371,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 		e.holdCount = 0
 		e.manualRefunds = nil
 		e.orders = nil
+		e.ordersByTrait = traitIndex{}
 		e.payments = container.List{}
 		e.effects = container.List{}
 		e.dueEffectCount = 0
@@ -401,6 +402,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	for slot, o := range m.state.orders.All() {
 		e := m.state.events[m.state.holds.At(o.Hold).Event]
 		e.orders = append(e.orders, slot)
+		e.ordersByTrait.add(slot, m.state.traitsOf(o), &noTraits)
 		m.indexOrderCode(slot)
 		if o.Kind == holdfast.SoldByPayment {
 			m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)

@@ -41,7 +41,8 @@ func (s *state) readBallot(f *frame.Reader, hashSeed uint64) {
 // counters returns the ballot's fields of 32 bits, in the order in which a snapshot has them.
 func (b *ballot) counters() []*uint32 {
 	n := &b.next
-	return []*uint32{&b.winners, &b.offers, &b.withdrawn, &n.seal, &n.erase, &n.draw, &n.offer, &n.mail, &n.firstWaiting}
+	return []*uint32{&b.winners, &b.offers, &b.withdrawn, &n.seal, &n.erase, &n.draw, &n.offer, &n.mail, &n.firstWaiting,
+		&n.remind, &n.deferred, &b.banned, &b.crowds.networks}
 }
 
 func writeBlob(f *frame.Writer, b []byte) {
@@ -60,7 +61,7 @@ func (b *ballot) write(f *frame.Writer) {
 	for _, n := range b.counters() {
 		f.U32(*n)
 	}
-	for _, ms := range []int64{b.sealedMs, b.drawnMs, b.decidedMs} {
+	for _, ms := range []int64{b.sealedMs, b.drawnMs, b.decidedMs, b.abandonedMs, b.remindedMs} {
 		f.U64(uint64(ms))
 	}
 	for _, clock := range []holdfast.Clock{b.mailGap, b.nextMailAt, b.steppedAt} {
@@ -90,7 +91,36 @@ func (b *ballot) write(f *frame.Writer) {
 		f.U16(hall.termsVersion)
 		hall.units.Write(f)
 	}
+	b.crowds.write(f)
 	b.writeEntries(f)
+}
+
+func (c *ballotCrowds) write(f *frame.Writer) {
+	f.Record()
+	f.U32(uint32(len(c.entries)))
+	f.Bool(len(c.ids) > 0)
+	for i, entries := range c.entries {
+		f.Record()
+		f.U32(entries)
+		if len(c.ids) > 0 {
+			f.Bytes(c.ids[i][:])
+		}
+	}
+}
+
+func (c *ballotCrowds) read(f *frame.Reader) {
+	count := f.Count("crowded networks", holdfast.BallotEntriesMax)
+	hasIDs := f.Bool()
+	if hasIDs && count == 0 {
+		f.Fail("a ballot lists the ids of no networks")
+	}
+	for i := 0; i < count && !f.Failed(); i++ {
+		c.entries = append(c.entries, f.U32())
+		if hasIDs {
+			c.ids = append(c.ids, holdfast.Trait{})
+			f.Bytes(c.ids[i][:])
+		}
+	}
 }
 
 func (b *ballot) writeEntries(f *frame.Writer) {
@@ -103,6 +133,9 @@ func (b *ballot) writeEntries(f *frame.Writer) {
 		f.U32(uint32(entry.Date))
 		f.U8(uint8(entry.State))
 		f.Bool(entry.Excluded)
+		f.Bool(entry.Banned)
+		f.U32(entry.Crowd)
+		writeTraits(f, entry.Traits[:])
 		data = readChunks(&b.entries.chunks, entry.Data, int(entry.DataBytes), data[:0])
 		writeBlob(f, data)
 	})
@@ -129,7 +162,7 @@ func (b *ballot) read(f *frame.Reader) {
 	for _, n := range b.counters() {
 		*n = f.U32()
 	}
-	for _, ms := range []*int64{&b.sealedMs, &b.drawnMs, &b.decidedMs} {
+	for _, ms := range []*int64{&b.sealedMs, &b.drawnMs, &b.decidedMs, &b.abandonedMs, &b.remindedMs} {
 		*ms = int64(f.U64())
 	}
 	for _, clock := range []*holdfast.Clock{&b.mailGap, &b.nextMailAt, &b.steppedAt} {
@@ -154,6 +187,7 @@ func (b *ballot) read(f *frame.Reader) {
 	for i := range f.Count("halls", len(b.sealedDates)) {
 		b.readHall(f, b.sealedDates[i])
 	}
+	b.crowds.read(f)
 	b.readEntries(f)
 }
 
@@ -183,14 +217,19 @@ func (b *ballot) readEntries(f *frame.Reader) {
 		entry.Date = holdfast.EventID(f.U32())
 		entry.State = entryState(f.U8())
 		entry.Excluded = f.Bool()
+		entry.Banned = f.Bool()
+		entry.Crowd = f.U32()
+		readTraits(f, entry.Traits[:])
 		t.scratch.bytes = readBlob(f, math.MaxInt16)
-		if !t.scratch.decode() || !b.isValidWish(&t.scratch.wish) || entry.State > entryWithdrawn || !entry.ID.IsBallotEntry() {
+		if !t.scratch.decode() || !b.isValidWish(&t.scratch.wish) || entry.State > entryWithdrawn || !entry.ID.IsBallotEntry() ||
+			int(entry.Crowd) > len(b.crowds.entries) {
 			f.Fail("the entry %s of a ballot is invalid", entry.ID)
 		}
 		entry.Data = putChunks(&t.chunks, t.scratch.bytes)
 		entry.DataBytes = uint16(len(t.scratch.bytes))
 		if b.state == holdfast.BallotOpen {
 			t.countCode(t.scratch.wish.code, +1)
+			countIn(&t.byNetwork, entry.Traits[holdfast.Network], +1)
 		}
 	})
 	if f.Failed() {
@@ -230,7 +269,7 @@ func (s *state) validateBallots() error {
 		for _, b := range e.ballots {
 			n := &b.next
 			isValid := b.state >= holdfast.BallotOpen && b.state <= holdfast.BallotAbandoned &&
-				int(max(n.seal, n.erase)) <= b.entries.Slots() && int(max(n.draw, n.offer, n.firstWaiting)) <= b.order.Len() &&
+				int(max(n.seal, n.erase)) <= b.entries.Slots() && int(max(n.draw, n.offer, n.firstWaiting, n.remind, n.deferred)) <= b.order.Len() &&
 				int(n.mail) <= b.mailsEnd() &&
 				(b.key.Beacon.Kind == holdfast.BeaconNone || b.key.Beacon.PeriodMs > 0) && b.nextMailAt < math.MaxUint64/4 &&
 				(!b.isSealing() || s.hasSealedDates(b))

@@ -127,6 +127,7 @@ func (s *state) writeDetails(d *orderDetails, f *frame.Writer) {
 	}
 	f.Bytes(d.Promo[:])
 	f.Bytes(d.MailHash[:])
+	writeTraits(f, d.Traits[:])
 	f.U16(d.TicketVersion)
 	f.U16(d.Cashier)
 	f.Bool(d.Invoiced)
@@ -154,6 +155,7 @@ func (s *state) readDetails(f *frame.Reader) (d orderDetails) {
 	}
 	d.Promo = f.ID()
 	d.MailHash = f.ID()
+	readTraits(f, d.Traits[:])
 	d.TicketVersion = f.U16()
 	d.Cashier = f.U16()
 	d.Invoiced = f.Bool()

@@ -98,25 +98,29 @@ func (q *queueRecord) write(f *frame.Writer) {
 			if code != (holdfast.AccessCode{}) {
 				f.Bytes(code[:])
 			}
+			writeTraits(f, []holdfast.Trait{q.listedJoins.NetworkAt(listed - 1)})
 		}
 	}
+	q.writeNetworks(f)
 }
 
 // readListed reads and stores the hashes of the visitors in one batch of queue joins, and returns their Merkle root.
 func (q *queueRecord) readListed(f *frame.Reader, count uint32) (root draw.Hash) {
 	leaves := make([]draw.Hash, min(count, holdfast.JoinLeavesMax))
 	codes := make([]holdfast.AccessCode, len(leaves))
+	networks := make([]holdfast.Trait, len(leaves))
 	for i := range leaves {
 		f.Bytes(leaves[i][:])
 		if f.Bool() {
 			codes[i] = f.ID()
 		}
+		readTraits(f, networks[i:i+1])
 	}
 	if count == 0 || uint32(len(q.listedJoins.Missing(leaves))) != count {
 		f.Fail("a batch lists %d visitors, or lists one again", count)
 		return root
 	}
-	q.listedJoins.Add(holdfast.QueueNumber(q.entryCount), leaves)
+	q.listedJoins.Add(holdfast.QueueNumber(q.entryCount), leaves, networks)
 	for i, leaf := range leaves {
 		q.listedJoins.SetCode(leaf, codes[i])
 	}
@@ -127,6 +131,10 @@ func (a *admissionState) write(f *frame.Writer) {
 	f.U32(uint32(a.expiredBefore))
 	f.U64(a.rateCredit)
 	f.U64(uint64(a.rateCreditAt))
+	f.U64(uint64(a.periodAge))
+	for _, n := range a.recentArrivals {
+		f.U32(n)
+	}
 	f.U32(a.target)
 	f.U16(a.holdP90Ms)
 	f.U32(a.providerPerMinute)
@@ -161,6 +169,7 @@ func (r *waitlistEntry) write(f *frame.Writer) {
 	f.U8(r.Count)
 	f.Bool(r.Wheelchair)
 	f.Bytes(r.Offer[:])
+	writeTraits(f, r.Traits[:])
 }
 
 // readQueues reads the queues and the waitlist from a snapshot.
@@ -232,6 +241,7 @@ func (q *queueRecord) read(f *frame.Reader, event holdfast.EventID) {
 		*q.batches.Edit(uint32(q.batches.Len() - 1)) = h
 		q.entryCount += h.Count
 	}
+	q.readNetworks(f)
 	if q.state > holdfast.QueueOver {
 		f.Fail("a queue in state %s", q.state)
 	}
@@ -245,6 +255,10 @@ func (a *admissionState) read(f *frame.Reader) {
 	a.expiredBefore = holdfast.QueuePosition(f.U32())
 	a.rateCredit = f.U64()
 	a.rateCreditAt = holdfast.Clock(f.U64())
+	a.periodAge = holdfast.Clock(f.U64())
+	for i := range a.recentArrivals {
+		a.recentArrivals[i] = f.U32()
+	}
 	a.target = f.U32()
 	a.holdP90Ms = f.U16()
 	a.providerPerMinute = f.U32()
@@ -292,6 +306,7 @@ func (r *waitlistEntry) read(f *frame.Reader) {
 	r.Count = f.U8()
 	r.Wheelchair = f.Bool()
 	r.Offer = f.ID()
+	readTraits(f, r.Traits[:])
 	if !r.Offer.IsZero() && !r.Offer.IsMailedOffer() {
 		f.Fail("%s is not the id of an offer", r.Offer)
 	}

@@ -14,7 +14,7 @@ import (
 
 const (
 	snapshotMagic  = "holdfast snapshot\n"
-	snapshotFormat = 5
+	snapshotFormat = 6
 )
 
 // These numbers identify the parts of a snapshot. They are stored on disk: never change them, only add new ones.
@@ -217,6 +217,8 @@ func (p *paymentRecord) write(f *frame.Writer) {
 	f.Bytes(p.Buyer[:])
 	f.Bytes(p.Promo[:])
 	f.Bytes(p.MailHash[:])
+	writeTraits(f, p.Traits[:])
+	f.U8(uint8(p.Refusal))
 	writeQuote(f, &p.Quote)
 	for _, v := range [...]int64{p.Captured, p.Owed, p.Refunded, p.ChargedBack, p.ChargebackLoss, p.StartedMs, p.EndedMs} {
 		f.U64(uint64(v))
@@ -249,6 +251,8 @@ func (p *paymentRecord) read(f *frame.Reader) {
 	p.Buyer = f.ID()
 	p.Promo = f.ID()
 	p.MailHash = f.ID()
+	readTraits(f, p.Traits[:])
+	p.Refusal = holdfast.Outcome(f.U8())
 	p.Quote = readQuote(f)
 	for _, v := range [...]*int64{&p.Captured, &p.Owed, &p.Refunded, &p.ChargedBack, &p.ChargebackLoss, &p.StartedMs, &p.EndedMs} {
 		*v = int64(f.U64())

@@ -205,6 +205,8 @@ type orderDetails struct {
 
 	Promo    holdfast.PromoCode // hash of the promotion code, or zero
 	MailHash holdfast.MailHash  // keyed hash of the buyer's email address, or zero
+	Traits   holdfast.Traits    // of the buyer at the sale; a corrected address does not change them
+
 	// TicketVersion starts at 0, and increases when the buyer's email address is corrected. Order links depend on
 	// it, and the buyer's tickets get new versions, so the links and codes that were mailed to the old address stop working.
 	TicketVersion uint16
@@ -288,9 +290,10 @@ type event struct {
 	manualRefunds     []uint32      // indexes in state.manualRefunds, oldest first
 	payments, effects container.List
 
-	holdCount         uint32 // number of unsold holds; derived from the records
-	letterheadVersion uint32 // the version of spec that nextReceipt has last seen; a cache, which snapshots do not store
-	dueEffectCount    int    // number of the event's effects that are ready to run; derived from state.effects
+	ordersByTrait     traitIndex // a StateView must not use it
+	holdCount         uint32     // number of unsold holds; derived from the records
+	letterheadVersion uint32     // the version of spec that nextReceipt has last seen; a cache, which snapshots do not store
+	dueEffectCount    int        // number of the event's effects that are ready to run; derived from state.effects
 
 	life        eventLife   // its end, its postponements, and the seats that are kept off sale
 	orderSweeps orderSweeps // progress in processing the orders after a change, such as a cancellation
@@ -325,6 +328,7 @@ type queueRecord struct {
 	drawnMs            int64                // wall clock of the draw; 0: not yet
 	batchChain         draw.Hash            // hash chain over the batches of visitors in the draw: see package draw
 	drawSize           uint32               // number of visitors in the draw; they have the lowest queue numbers
+	weights            draw.Weights         // fixed at the cut-off
 	beacon             holdfast.BeaconRound // value from a public randomness service, mixed into the seed; zero if none
 	drawnWithoutBeacon bool                 // whether the draw stopped waiting for that value
 	seed               draw.Hash            // random seed of the queue's order; zero before the draw
@@ -332,6 +336,7 @@ type queueRecord struct {
 	entryCount  uint32                          // number of queue entries issued so far
 	batches     container.Array[draw.JoinBatch] // one for each JoinBatch command
 	listedJoins dedup.Joins                     // visitors whom a JoinBatch listed individually, to detect repeats
+	networks    networkTable
 
 	calledUpTo holdfast.QueuePosition // every position below this one has been given a turn
 	tail       holdfast.QueuePosition // one past the last position
@@ -351,6 +356,8 @@ type queueRecord struct {
 	// The remaining fields are derived, and are not stored in snapshots.
 	entriesByState [holdfast.QueueEntryStateCount]uint32 // counts only entries that have a buyer record
 	idleSessions   uint32                                // number of sessions without a hold
+	deferredSize   uint32                                // weights.Deferred()
+	crowded        string                                // see holdfast.QueueSummary.Crowded
 
 	changed bool // whether watchers must be notified at the end of the log entry
 }
@@ -366,6 +373,7 @@ func (q *queueRecord) freeze(pin *container.Pin) *queueRecord {
 	c := *q
 	c.batches = q.batches.Freeze(pin)
 	c.listedJoins = q.listedJoins.Freeze(pin)
+	c.networks = q.networks.freeze(pin)
 	return &c
 }
 
@@ -377,6 +385,10 @@ type admissionState struct {
 	expiredBefore holdfast.QueuePosition // the turns of all lower positions have expired
 	rateCredit    uint64                 // token bucket for the admission rate, in millionths of a visitor
 	rateCreditAt  holdfast.Clock         // when rateCredit was updated
+
+	// recentArrivals counts the sessions that began in each of the latest periods, the newest first: see activeSessions.
+	recentArrivals [patiencePeriods]uint32
+	periodAge      holdfast.Clock // of the newest period; it grows only while the queue advances
 
 	// The next fields hold the state of the controller that decides how many visitors to admit, so that a new leader
 	// can resume it. See command.AdvanceQueue, from which they are copied.
@@ -425,6 +437,19 @@ type waitlistEntry struct {
 	// Offer is set only if the buyer wants to be emailed when seats are offered to them. It is the ID reserved for the
 	// hold on those seats. The buyer's email address is stored under this ID in state.persons.
 	Offer holdfast.HoldID
+
+	Traits entryTraits
+}
+
+// entryTraits are the first holdfast.Traits: all that is known of a visitor before the checkout.
+type entryTraits [holdfast.Domain + 1]holdfast.Trait
+
+func entryTraitsOf(traits *holdfast.Traits) entryTraits { return entryTraits(traits[:]) }
+
+func (t *entryTraits) all() *holdfast.Traits {
+	var traits holdfast.Traits
+	copy(traits[:], t[:])
+	return &traits
 }
 
 // paymentRecord stores one payment attempt and its amounts. If the payment has an order, the record is kept forever.
@@ -435,6 +460,8 @@ type paymentRecord struct {
 	Buyer    holdfast.BuyerID
 	Promo    holdfast.PromoCode // the promotion code; counts as used while CountsPromo is set
 	MailHash holdfast.MailHash  // keyed hash of the buyer's email address, or zero
+
+	Traits holdfast.Traits // the card is known from the sale or its refusal on
 
 	Quote eventspec.Quote // price breakdown when the attempt began; an unmatched payment has only a total
 
@@ -470,6 +497,7 @@ type paymentRecord struct {
 	SeatCount   uint8  // number of units
 	State       holdfast.PaymentState
 	Capture     holdfast.CaptureMethod
+	Refusal     holdfast.Outcome                  // why the shard has voided it for its traits, or 0
 	Unmatched   bool                              // reported by the provider, but not begun by this shard
 	CountsPromo bool                              // the payment counts as one use of Promo
 	RefBytes    uint8                             // length of Ref

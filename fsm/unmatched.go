@@ -37,6 +37,9 @@ func (m *Machine) reportUnmatchedPayment(c *command.ReportUnmatchedPayment) hold
 	switch p := m.state.payments.At(payment); {
 	case p.State == holdfast.PaymentCaptured || p.State == holdfast.PaymentReturned: // already recorded; nothing to do
 	case c.Captured:
+		if p.Seats != 0 { // it may still buy them
+			m.state.payments.Edit(payment).Traits[holdfast.Card] = c.Card
+		}
 		m.captureUnmatched(payment, c.Amount.AmountMinor)
 	case p.State != holdfast.PaymentVoidPending:
 		m.setPaymentState(payment, holdfast.PaymentVoidPending)
@@ -131,6 +134,9 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	}
 	seats, types := m.state.attemptSeats(&p)
 	if m.planAgain(e, p.Buyer, seats, types) != holdfast.OK || m.plan.amount != p.Quote.SeatsMinor {
+		return false
+	}
+	if m.checkTraits(e, &p.Traits, m.plan.tickets, 0) != holdfast.OK {
 		return false
 	}
 	var basket eventspec.Basket

@@ -329,6 +329,8 @@ func (s *state) queueView(e *event) holdfast.Queue {
 	v.DrawnAt = holdfast.WallTime(q.drawnMs)
 	if q.pastCutOff {
 		v.DrawnEntries = q.drawSize
+		v.DeferredEntries = q.deferredSize
+		v.Crowded = q.crowded
 		v.Chain = q.batchChain
 		v.BeaconRound = draw.RoundFor(&rules.Beacon, q.cutOffMs)
 		if v.BeaconRound != 0 {

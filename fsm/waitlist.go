@@ -69,7 +69,7 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 		return holdfast.CodeRequired
 	}
 	entry := waitlistEntry{Event: e.index, Section: c.Section, Tier: c.Tier, Count: c.Count, Offer: c.Offer,
-		Wheelchair: c.Wheelchair}
+		Wheelchair: c.Wheelchair, Traits: entryTraitsOf(&c.Traits)}
 	selections := []command.SeatSelection{entry.selection(e)}
 	// Buyers cannot wait for an extra such as parking, because its tier has no seats to offer.
 	extra := int(c.Tier) < len(e.spec.Tiers) && e.spec.Tiers[c.Tier].Extra
@@ -100,8 +100,9 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 		return holdfast.WaitlistFull
 	case picked == holdfast.SearchTooLong: // the entry would end every pass through the waitlist
 		return picked
+	case m.isBanned(e, entry.Traits.all()):
+		return holdfast.BuyerBanned
 	}
-
 	switch {
 	case !c.WithoutEntry:
 		slot = m.ensureQueueEntry(e, &c.Proof)
@@ -168,6 +169,7 @@ func (m *Machine) putWaitlistEntry(e *event, entry waitlistEntry) {
 		if !entry.Offer.IsZero() {
 			m.deletePerson(existing.Offer)
 			existing.Offer = entry.Offer
+			existing.Traits = entry.Traits
 		}
 		return
 	case e.queue != nil:
@@ -381,7 +383,7 @@ func (m *Machine) offerDeadline(e *event, mailAt holdfast.Clock, usualMs uint32)
 }
 
 // claimOffer transfers an emailed waitlist offer to the buyer who opened its link, if that buyer's ticket limits allow
-// it. After the first payment attempt the owner can no longer change, so that the link cannot be used to take seats
+// it. The offer of a ballot needs its entrant. After the first payment attempt the owner can no longer change, so that the link cannot be used to take seats
 // that someone else has paid for.
 func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 	e, slot, o := m.findCommandHold(c.Event, c.Hold)
@@ -391,7 +393,7 @@ func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 	h := *m.state.holds.At(slot)
 	buyerSlot := m.findBuyer(e, c.Buyer)
 	switch {
-	case !h.ID.IsMailedOffer():
+	case !h.ID.IsMailedOffer(), m.isOfferToAnotherEntrant(e, h.ID, c.Entrant):
 		return holdfast.HoldNotYours
 	case h.State == holdfast.HoldSold:
 		return holdfast.HoldAlreadySold

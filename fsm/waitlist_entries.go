@@ -26,10 +26,14 @@ func (m *Machine) removeFromWaitlist(e *event, buyerSlot uint32) {
 // dropWaitlistEntries removes either all waitlist entries that have an email address (withEmail is true) or all that
 // have none.
 func (m *Machine) dropWaitlistEntries(e *event, withEmail bool) {
+	m.dropFromWaitlist(e, func(r *waitlistEntry) bool { return r.Offer.IsZero() != withEmail })
+}
+
+func (m *Machine) dropFromWaitlist(e *event, drops func(*waitlistEntry) bool) {
 	var buyers []uint32
 	e.waitlist = slices.DeleteFunc(e.waitlist, func(slot uint32) bool {
 		r := m.state.waitlist.At(slot)
-		if r.Offer.IsZero() == withEmail {
+		if !drops(r) {
 			return false
 		}
 		buyers = append(buyers, r.Buyer)

@@ -202,7 +202,7 @@ func (c *crowd) buy(codes []holdfast.AccessCode) {
 	v, _ := c.queueView()
 	for i := range c.people {
 		p := &c.people[i]
-		p.at = draw.Position(v.Seed, v.DrawnEntries, p.number, p.key)
+		p.at = draw.Position(v.Seed, v.DrawnEntries, 0, p.number, p.key)
 		if p.step == 2 || p.at >= v.CalledUpTo {
 			continue
 		}

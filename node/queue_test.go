@@ -144,7 +144,7 @@ func (c *crowd) live(seconds int) (v holdfast.Queue) {
 		}
 		for i := range c.people {
 			p := &c.people[i]
-			p.at = draw.Position(v.Seed, v.DrawnEntries, p.number, p.key)
+			p.at = draw.Position(v.Seed, v.DrawnEntries, 0, p.number, p.key)
 			if p.shows && p.at < v.CalledUpTo &&
 				!time.Now().Before(p.next) {
 				c.act(p)
@@ -331,7 +331,7 @@ func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 		place := func(p *person) (view holdfast.QueueEntry) {
 			i := c.awaitLeader(cr.shard)
 			_, _ = c.Nodes[i].Read(t.Context(), cr.shard, false, func(m *fsm.Machine) {
-				view, _ = m.QueueEntry(cr.event, p.number, p.key, p.path)
+				view, _ = m.QueueEntry(cr.event, &command.Proof{QueueNumber: p.number, Key: p.key, Path: p.path})
 			})
 			return view
 		}

@@ -122,6 +122,7 @@ func testHolds(t *testing.T, w *wire) {
 			Capture:  q.CaptureMethod,
 			Promo:    q.Promo,
 			MailHash: q.MailHash,
+			Traits:   q.Traits,
 		}
 	}, func(q client.PaymentRequest, d decided) holdfast.Hold {
 		if d.Result.Repeated {
@@ -177,6 +178,7 @@ func testHolds(t *testing.T, w *wire) {
 			CaptureBeforeMs: captureBefore,
 			Promo:           q.Promo,
 			MailHash:        q.MailHash,
+			Traits:          q.Traits,
 		}
 	}, func(q client.SellRequest, d decided) holdfast.Order {
 		q = fit(q)
@@ -220,6 +222,7 @@ func testPayments(t *testing.T, w *wire) {
 			Amount:   q.Amount,
 			Captured: q.Captured,
 			Purchase: q.Purchase,
+			Card:     q.Card,
 			Mode:     q.Mode,
 			Account:  q.Account,
 			Payment:  q.Payment,
@@ -233,6 +236,7 @@ func testPayments(t *testing.T, w *wire) {
 			Payment:   q.Payment,
 			Amount:    q.Amount,
 			ErrorCode: q.Code,
+			Card:      q.Card,
 		}
 	}, nothing)
 	long := filled[client.EffectReport](&filler{})
@@ -242,6 +246,7 @@ func testPayments(t *testing.T, w *wire) {
 			Header:    head(long.CommandID, long.Event),
 			Effect:    long.Effect,
 			Result:    long.Result,
+			Card:      long.Card,
 			Payment:   long.Payment,
 			Amount:    long.Amount,
 			ErrorCode: "x" + strings.Repeat("é", (command.ErrorCodeBytesMax-1)/2),
@@ -402,7 +407,7 @@ func testOrganizers(t *testing.T, w *wire) {
 // testQueues covers the commands about queues.
 func testQueues(t *testing.T, w *wire) {
 	proof := func(p queue.EntryRef) command.Proof {
-		return command.Proof{QueueNumber: p.Number, Key: p.Key, Path: p.Path}
+		return command.Proof{QueueNumber: p.Number, Key: p.Key, Path: p.Path, Network: p.Network}
 	}
 	type entered struct {
 		First       holdfast.QueueNumber
@@ -424,14 +429,16 @@ func testQueues(t *testing.T, w *wire) {
 		return entered{d.Result.QueueNumber, d.LogPosition}
 	})
 	type once struct {
-		Event holdfast.EventRef
-		Keys  [2]holdfast.QueueKey
-		Codes [2]holdfast.AccessCode
+		Event    holdfast.EventRef
+		Keys     [2]holdfast.QueueKey
+		Codes    [2]holdfast.AccessCode
+		Networks [2]holdfast.Trait
 	}
 	claims(t, w, func(c *client.Client, ctx context.Context, q once) ([]command.JoinedEntry, error) {
-		return queue.JoinOnce(ctx, c, q.Event, q.Codes[:], q.Keys[:]...)
+		return queue.JoinOnce(ctx, c, q.Event, queue.Joiner{Key: q.Keys[0], Network: q.Networks[0], Code: q.Codes[0]},
+			queue.Joiner{Key: q.Keys[1], Network: q.Networks[1], Code: q.Codes[1]})
 	}, func(q once) command.Command {
-		return &command.JoinBatch{Header: head(holdfast.CommandID{}, q.Event), Codes: q.Codes[:],
+		return &command.JoinBatch{Header: head(holdfast.CommandID{}, q.Event), Codes: q.Codes[:], Networks: q.Networks[:],
 			Leaves: []draw.Hash{draw.Leaf(q.Event.ID, q.Keys[0]), draw.Leaf(q.Event.ID, q.Keys[1])}}
 	}, func(_ once, d decided) []command.JoinedEntry { return d.Result.Entries })
 	type round struct {

@@ -365,7 +365,7 @@ func (p *shop) queue() {
 		func(l holdfast.QueueEntry) holdfast.LogPosition { return l.LogPosition },
 		func(at holdfast.LogPosition) holdfast.QueueEntry {
 			return readAt(p.event, machine(p, func(m *fsm.Machine) holdfast.QueueEntry {
-				v, _ := m.QueueEntry(p.event.ID, entry.Number, entry.Key, entry.Path)
+				v, _ := m.QueueEntry(p.event.ID, &command.Proof{QueueNumber: entry.Number, Key: entry.Key, Path: entry.Path})
 				return v
 			}), at)
 		})

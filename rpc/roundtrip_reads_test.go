@@ -51,6 +51,9 @@ func testReads(t *testing.T, w *wire) {
 					q.ReturnSeats = false
 				}
 			}
+			if q, ok := request.Interface().(*query.ReviewRequest); ok {
+				q.Group.Kind = holdfast.Name
+			}
 			if q, ok := request.Interface().(*query.PeriodRequest); ok {
 				q.Period = "2027-03"
 			}

@@ -18,6 +18,7 @@ var shows = flag.Int("ballot.shows", 200, "how many random shows the shard and t
 var awardKinds = []string{
 	"no seats", "side by side", "split", "a later section", "any section", "standing instead of seats", "standing tickets",
 	"two kinds of tickets", "a wheelchair group", "wheelchairs apart", "a later date", "any date",
+	"deferred entries", "banned entries",
 }
 
 // The shard and this package are two programs for one definition. They must give every entry the same position and seats.
@@ -84,7 +85,17 @@ func (s *show) run() {
 		s.putCodes(date)
 	}
 	s.passTo(opensMs)
+	crowds := s.IntN(4)
+	s.networkOf = func(n int) holdfast.Trait {
+		if n%4 < crowds {
+			return holdfast.Trait{1, byte(n % 4 % 2)}
+		}
+		return holdfast.Trait{2, byte(n), byte(n >> 8)}
+	}
 	s.enterAll(needsCode)
+	if s.oneIn(4) {
+		s.do(s.dates[0], &command.DecideGroup{Kind: holdfast.Network, Trait: s.networkOf(s.IntN(8)), Decision: holdfast.Banned})
+	}
 	if len(s.entrants) == 0 {
 		return
 	}
@@ -199,6 +210,8 @@ func (s *show) compare(sealed, decided holdfast.Ballot) {
 	if got != want {
 		s.Fatalf("the report has %s, and the shard %s", got, want)
 	}
+	s.reached["deferred entries"] += report.Deferred
+	s.reached["banned entries"] += report.Banned
 	for i, n := range s.entrants {
 		s.compareEntry(n, report.Receipts[i])
 	}

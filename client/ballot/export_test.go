@@ -81,7 +81,7 @@ func (rule Rule) Decides(record []byte) bool {
 		}
 	}
 	seed, _ := s.readSeed(in)
-	shuffle(s.entries, seed)
+	s.shuffle(seed)
 	return s.checkAwards(in, &Report{}) != nil
 }
 
@@ -116,7 +116,7 @@ func WithAwards(record []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	shuffle(s.entries, seed)
+	s.shuffle(seed)
 	out := bytes.NewBuffer(bytes.Join(bytes.SplitAfterN(record, []byte("\n"), in.line+1)[:in.line], nil))
 	for i, e := range s.entries {
 		if d, places := s.allocate(e.request); d != nil {

@@ -108,15 +108,39 @@ func (b *beacon) signedRound(in *reader, number uint64, line *drawLine) (*holdfa
 	return round, nil
 }
 
-// shuffle is the Fisher–Yates shuffle.
-func shuffle(list []entry, seed []byte) {
+// shuffle is the Fisher–Yates shuffle, which puts deferred entries at the end. It returns how many those are.
+func (s *sealed) shuffle(seed []byte) (deferred int) {
+	list := s.entries
 	var input [sha256.Size + 4]byte
 	copy(input[:], seed)
-	for i := range list {
-		binary.BigEndian.PutUint32(input[sha256.Size:], uint32(i))
+	front := 0
+	back := len(list)
+	for step := range list {
+		binary.BigEndian.PutUint32(input[sha256.Size:], uint32(step))
 		sum := sha256.Sum256(input[:])
-		offset, _ := bits.Mul64(binary.BigEndian.Uint64(sum[:]), uint64(len(list)-i))
-		j := i + int(offset)
-		list[i], list[j] = list[j], list[i]
+		offset, _ := bits.Mul64(binary.BigEndian.Uint64(sum[:]), uint64(back-front))
+		j := front + int(offset)
+		entries := uint64(s.crowds[list[j].Network])
+		lot, _ := bits.Mul64(binary.BigEndian.Uint64(sum[8:]), entries)
+		if entries > 0 && lot >= weight(entries, uint64(s.seal.Networks)) {
+			back--
+			list[back], list[j] = list[j], list[back]
+		} else {
+			list[front], list[j] = list[j], list[front]
+			front++
+		}
 	}
+	return len(list) - back
+}
+
+// weight returns how many of a network's entries take part on equal terms.
+func weight(entries, networks uint64) uint64 {
+	if entries <= 8 || networks <= 1 {
+		return entries
+	}
+	bound := max(8, min((networks+1)/2, 64), networks/100)
+	if entries > 2*networks {
+		bound = max(1, bound*4*networks*networks/(entries*entries))
+	}
+	return min(entries, bound)
 }

@@ -36,6 +36,8 @@ type header struct {
 	ClosesMs    int64   `json:"closes_ms"`
 	DrawDelayMs uint32  `json:"draw_delay_ms"`
 	Beacon      *beacon `json:"beacon"`
+
+	AbandonedBefore uint32 `json:"abandoned_before"`
 }
 
 type wish struct {
@@ -71,7 +73,9 @@ type terms struct {
 type request struct {
 	Wish     wish     `json:"wish"`
 	Terms    []*terms `json:"terms"`
+	Network  uint32   `json:"network"`
 	Excluded bool     `json:"excluded"`
+	Banned   bool     `json:"banned"`
 
 	failedAt int // the value of sealed.version when it last got no seats
 }
@@ -85,9 +89,11 @@ type entry struct {
 }
 
 type seal struct {
-	AtMs    int64  `json:"at_ms"`
-	Entries int    `json:"entries"`
-	Round   uint64 `json:"round"`
+	AtMs     int64  `json:"at_ms"`
+	Entries  int    `json:"entries"`
+	Networks uint32 `json:"networks"`
+	Banned   int    `json:"banned"`
+	Round    uint64 `json:"round"`
 }
 
 type award struct {
@@ -105,12 +111,15 @@ type sealed struct {
 	seal    seal
 	digest  []byte
 
+	crowds map[uint32]uint32 // the entries of each crowded network
+	banned int
+
 	keptBytes int64 // see sealedMax
 	version   int   // 1 and the number of awards so far
 }
 
 func readSealed(in *reader) (*sealed, error) {
-	s := &sealed{version: 1}
+	s := &sealed{version: 1, crowds: map[uint32]uint32{}}
 	for _, read := range []func(*reader) error{s.readHeader, s.readDates, s.readEntries, s.readSeal} {
 		if err := read(in); err != nil {
 			return nil, err
@@ -201,6 +210,12 @@ func (s *sealed) readEntries(in *reader) error {
 			}
 		}
 		s.entries = append(s.entries, e)
+		if e.Network != 0 {
+			s.crowds[e.Network]++
+		}
+		if e.Banned {
+			s.banned++
+		}
 	}
 	return nil
 }
@@ -227,6 +242,8 @@ func (s *sealed) parseRequest(in *reader, fields []byte) (*request, error) {
 		return nil, in.fail("entry.wish.wheelchairs", "they are more than count")
 	case w.PriceMaxMinor < 0:
 		return nil, in.fail("entry.wish.price_max_minor", "it is negative")
+	case r.Banned && !r.Excluded, r.Excluded && r.Network != 0:
+		return nil, in.fail("entry.excluded", "a banned entry is excluded, and an excluded one has no network")
 	case len(r.Terms) > 0 && len(r.Terms) != len(s.dates):
 		return nil, in.fail("entry.terms", "there are %d for %d dates", len(r.Terms), len(s.dates))
 	}
@@ -244,6 +261,10 @@ func (s *sealed) readSeal(in *reader) error {
 		return err
 	case s.seal.Entries != len(s.entries):
 		return in.fail("seal.entries", "it is %d, but the record has %d", s.seal.Entries, len(s.entries))
+	case s.seal.Banned != s.banned:
+		return in.fail("seal.banned", "it is %d, but the record has %d", s.seal.Banned, s.banned)
+	case int(s.seal.Networks) < len(s.crowds) || int(s.seal.Networks) > len(s.entries):
+		return in.fail("seal.networks", "it is %d, but %d entries name %d", s.seal.Networks, len(s.entries), len(s.crowds))
 	case !isTime(s.seal.AtMs) || s.seal.AtMs < s.ballot.ClosesMs:
 		return in.fail("seal.at_ms", "it is not a time from the close on")
 	}

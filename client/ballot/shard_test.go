@@ -55,6 +55,8 @@ func newSpec(name string, beacon holdfast.Beacon) eventspec.Spec {
 }
 
 type shard struct {
+	networkOf func(entrant int) holdfast.Trait // may be nil
+
 	testing.TB
 	m      *fsm.Machine
 	index  uint64
@@ -111,6 +113,9 @@ func (s *shard) enter(event holdfast.EventID, n int, wish holdfast.BallotWish, c
 	s.Helper()
 	id := holdfast.NewBallotEntryID(event, time.UnixMilli(s.wallMs), [6]byte{3: byte(n >> 16), 4: byte(n >> 8), 5: byte(n)})
 	c := &command.EnterBallot{Buyer: buyer(n), Wish: wish, Code: code, Entry: id, Person: []byte("encrypted")}
+	if s.networkOf != nil {
+		c.Traits[holdfast.Network] = s.networkOf(n)
+	}
 	must(s, c.Validate())
 	return s.try(event, c).Outcome
 }

@@ -34,7 +34,12 @@ type Report struct {
 	Show     string `json:"show"`
 	Phase    string `json:"phase"`
 	Entries  int    `json:"entries"`
-	Excluded int    `json:"excluded"` // entries that the record marks as excluded
+	Excluded int    `json:"excluded"`         // entries that the record marks as excluded
+	Banned   int    `json:"banned"`           // those of them that staff have excluded
+	Crowded  int    `json:"crowded_networks"` // networks with more entries than weight
+	Deferred int    `json:"deferred"`         // their entries that the draw has put last
+	// AbandonedBefore counts the show's earlier ballots that were abandoned after their seal.
+	AbandonedBefore int `json:"abandoned_before"`
 
 	Digest        string    `json:"digest"`         // in hex
 	DigestChecked bool      `json:"digest_checked"` // Options.Digest was given
@@ -43,6 +48,10 @@ type Report struct {
 	Beacon  string    `json:"beacon"`
 	Round   uint64    `json:"round,omitzero"`    // of the beacon
 	RoundAt time.Time `json:"round_at,omitzero"` // when the beacon publishes that round
+
+	// AbandonedAt is set if the organizer has ended the ballot between its seal and its draw. If that is after RoundAt, they may
+	// have known the result.
+	AbandonedAt time.Time `json:"abandoned_at,omitzero"`
 
 	// Drawn is false for a record that ends with its seal. It has no order, winners or seats.
 	Drawn   bool `json:"drawn"`
@@ -57,6 +66,9 @@ type Result struct {
 	Entry    string `json:"entry"` // in hex
 	Line     int    `json:"line"`  // of the record, from 1
 	Excluded bool   `json:"excluded"`
+	Banned   bool   `json:"banned,omitzero"` // staff have excluded it
+	// NetworkEntries is 0, or the number of entries of its network if that is crowded.
+	NetworkEntries int `json:"network_entries,omitzero"`
 	// Barred names the dates on which the record says that the entry may not buy. A receipt does not cover that, or Excluded.
 	Barred   []string `json:"barred_dates,omitempty"`
 	Position int      `json:"position,omitzero"` // from 1; 0 before the draw
@@ -123,16 +135,38 @@ func Verify(record io.Reader, opts Options) (*Report, error) {
 	if in.atEnd() {
 		return report, nil
 	}
+	if in.nextIs("abandoned") {
+		if report.AbandonedAt, err = s.readAbandoned(in); err != nil {
+			return nil, err
+		}
+		return report, nil
+	}
 	seed, err := s.readSeed(in)
 	if err != nil {
 		return nil, err
 	}
 	report.Drawn = true
-	shuffle(s.entries, seed)
+	report.Deferred = s.shuffle(seed)
 	if err := s.checkAwards(in, report); err != nil {
 		return nil, err
 	}
 	return report, nil
+}
+
+// readAbandoned reads the last line of an abandoned ballot, and returns its time.
+func (s *sealed) readAbandoned(in *reader) (time.Time, error) {
+	var line struct {
+		AtMs int64 `json:"at_ms"`
+	}
+	switch err := in.read("abandoned", &line); {
+	case err != nil:
+		return time.Time{}, err
+	case !isTime(line.AtMs) || line.AtMs < s.seal.AtMs:
+		return time.Time{}, in.fail("abandoned.at_ms", "it is not a time from the seal on")
+	case !in.atEnd():
+		return time.Time{}, in.fail("abandoned", "it is not the last line")
+	}
+	return time.UnixMilli(line.AtMs).UTC(), nil
 }
 
 type receipt struct {
@@ -169,7 +203,7 @@ func (s *sealed) find(in *reader, r receipt) (Result, error) {
 	if got, want := e.Wish.String(), r.Wish.String(); got != want {
 		return Result{}, &RecordError{e.line, "wish", fmt.Sprintf("it is %s, but the receipt has %s", got, want)}
 	}
-	result := Result{Entry: r.Entry, Line: e.line, Excluded: e.Excluded}
+	result := Result{Entry: r.Entry, Line: e.line, Excluded: e.Excluded, Banned: e.Banned, NetworkEntries: int(s.crowds[e.Network])}
 	for i, t := range e.Terms {
 		if t == nil {
 			result.Barred = append(result.Barred, s.dates[i].Name)
@@ -186,6 +220,10 @@ func (s *sealed) report() *Report {
 		Digest:   hex.EncodeToString(s.digest),
 		SealedAt: time.UnixMilli(s.seal.AtMs).UTC(),
 		Beacon:   BeaconNone,
+		Banned:   s.banned,
+		Crowded:  len(s.crowds),
+
+		AbandonedBefore: int(s.ballot.AbandonedBefore),
 	}
 	for _, e := range s.entries {
 		if e.Excluded {

@@ -153,14 +153,21 @@ func (a Address) IsZero() bool { return a.text == "" }
 // Domain returns the part after the @.
 func (a Address) Domain() string { return a.text[strings.IndexByte(a.text, '@')+1:] }
 
-// WithoutSubaddress removes a suffix such as "+news" from the part before the @ (RFC 5233). Some servers deliver the
-// result to another person, so use it only to count emails.
-func (a Address) WithoutSubaddress() Address {
-	local, domain, _ := strings.Cut(a.text, "@")
-	if user, _, found := strings.Cut(local, "+"); found && isLocalPart(user) {
-		return Address{user + "@" + domain}
+// Mailbox returns one address for all that usually reach the same person. It removes a subaddress such as "+news" (RFC 5233)
+// and, at Gmail, the dots before the @. Some servers deliver the result to another person, so use it only to count.
+func (a Address) Mailbox() Address {
+	if a.IsZero() {
+		return a
 	}
-	return a
+	local, domain, _ := strings.Cut(a.text, "@")
+	if domain == "gmail.com" || domain == "googlemail.com" {
+		local = strings.ReplaceAll(local, ".", "")
+		domain = "gmail.com"
+	}
+	if user, _, found := strings.Cut(local, "+"); found && isLocalPart(user) {
+		local = user
+	}
+	return Address{local + "@" + domain}
 }
 
 // AccessCode returns the hash that represents the address in a phase's list of invited buyers. Never change this

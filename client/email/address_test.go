@@ -72,13 +72,13 @@ func TestVerifiedAddressIsNotRepaired(t *testing.T) {
 	}
 }
 
-func TestWithoutSubaddress(t *testing.T) {
+func TestMailbox(t *testing.T) {
 	for address, want := range map[string]string{
 		"ada+x+y@mail.example": "ada@mail.example",
 		"ada@mail.example":     "ada@mail.example",
 		"+49@mail.example":     "+49@mail.example",
 	} {
-		if got := email.MustParse(address).WithoutSubaddress().String(); got != want {
+		if got := email.MustParse(address).Mailbox().String(); got != want {
 			t.Errorf("%s gives %s, want %s", address, got, want)
 		}
 	}

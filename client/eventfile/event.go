@@ -69,6 +69,8 @@ type Event struct {
 	Transfers *Transfers `yaml:"transfers,omitempty"`
 	// Whether buyers can return single tickets for resale. Without this block they cannot.
 	Resale *Resale `yaml:"resale,omitempty"`
+	// When holders get the codes of their tickets. Without this block they get them at once.
+	TicketCodes TicketCodes `yaml:"ticket_codes,omitempty"`
 	// List of prices for different people, such as adult and child. Buyers choose one for each seat. The first type is
 	// the default. Without this list each tier has one price.
 	PriceTypes []PriceType `yaml:"price_types,omitempty"`
@@ -112,8 +114,9 @@ type HoldRules struct {
 	CoolDown DurationOrNone `yaml:"cool_down,omitempty" default:"CoolDownMsDefault"`
 	// Largest hold, and so the largest order.
 	SeatsPerHold uint8 `yaml:"seats_per_hold,omitempty" max:"UnitsPerHoldMax" default:"SeatsPerHoldDefault" example:"6"`
-	// How many seats one buyer may hold and buy in total, on all dates of the show together.
-	SeatsPerBuyer uint16 `yaml:"seats_per_buyer,omitempty" default:"no limit" example:"8"`
+	// The limit per person, or `none`: how many tickets one buyer, one mailbox and one card may have, on all dates of the show
+	// together.
+	SeatsPerBuyer CountOrNone `yaml:"seats_per_buyer,omitempty" default:"the largest order with a waiting room or a ballot, otherwise none" example:"8"`
 	// Refuse a choice that leaves a single free seat, if another choice would not.
 	NoOrphans bool `yaml:"no_orphans,omitempty"`
 	// Allow several open holds per buyer.
@@ -160,6 +163,7 @@ func (f *reader) readEvent(in *Event) {
 	f.readAccessible(in.Accessible)
 	f.readQueue(in.Queue)
 	f.readPhases(in.Phases)
+	s.HoldRules.SeatsPerBuyer = limitPerPerson(in.Rules.SeatsPerBuyer, s)
 	f.readExtras(in.Extras)
 	f.readDays(in)
 	f.readCheckout(in.Checkout)
@@ -187,6 +191,10 @@ func Describe(spec *eventspec.Spec) Event {
 	formatCheckout(out.Checkout, &s.PaymentRules)
 	out.Rules.Extension = durationOrNone(s.HoldRules.ExtensionMs, s.HoldRules.NoExtension)
 	out.Rules.CoolDown = durationOrNone(s.HoldRules.CoolDownMs, s.HoldRules.SkipCoolDown)
+	out.Rules.SeatsPerBuyer = CountOrNone(s.HoldRules.SeatsPerBuyer)
+	if out.Rules.SeatsPerBuyer == 0 && s.HasDraw() {
+		out.Rules.SeatsPerBuyer = NoLimit
+	}
 	for i := range s.Tiers {
 		if !s.Tiers[i].Extra {
 			tier := formatTier(s, i)
@@ -195,6 +203,19 @@ func Describe(spec *eventspec.Spec) Event {
 		}
 	}
 	return out
+}
+
+// limitPerPerson returns HoldRules.SeatsPerBuyer for what a file says. A sale with a draw is one that touts want, so by default
+// a person gets one order's worth.
+func limitPerPerson(written CountOrNone, s *eventspec.Spec) uint16 {
+	if written != 0 || !s.HasDraw() {
+		return uint16(max(written, 0))
+	}
+	largest := s.HoldRules.WithDefaults().SeatsPerHold
+	for i := range s.Phases {
+		largest = max(largest, s.Phases[i].SeatsPerOrder)
+	}
+	return uint16(largest)
 }
 
 func (f *reader) readTier(in Tier, field string) {

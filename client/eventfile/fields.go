@@ -52,6 +52,7 @@ func linksOf(file, spec any) []link {
 			{&f.Waitlist, s},
 			{&f.Transfers, &s.Transfers},
 			{&f.Resale, &s.Resale},
+			{&f.TicketCodes, s},
 			{&f.PriceTypes, &s.Prices.Types},
 			{&f.Accessible, &s.Accessible},
 			{&f.Phases, &s.Phases},
@@ -82,7 +83,6 @@ func linksOf(file, spec any) []link {
 			{&f.HoldTTL, &s.HoldTTLMs},
 			{&f.PayWindow, &s.PayWindowMs},
 			{&f.SeatsPerHold, &s.SeatsPerHold},
-			{&f.SeatsPerBuyer, &s.SeatsPerBuyer},
 			{&f.NoOrphans, &s.NoOrphans},
 			{&f.ManyOpenHolds, &s.ManyOpenHolds},
 		}
@@ -98,10 +98,13 @@ func linksOf(file, spec any) []link {
 			{&f.Identity, &s.Identity},
 			{&f.Challenge, &s.Challenge},
 			{&f.WorkBits, &s.WorkBits},
+			{&f.Unweighted, &s.Unweighted},
 		}
 	case *Waitlist:
 		s := spec.(*eventspec.Spec)
 		return []link{{&f.Offer, &s.WaitlistOfferMs}}
+	case *TicketCodes:
+		return []link{{&f.HoursBefore, &spec.(*eventspec.Spec).CodesHoursBefore}}
 	case *Transfers:
 		s := spec.(*eventspec.Handover)
 		return []link{{&f.Enabled, &s.Enabled}, {&f.HoursBefore, &s.HoursBefore}}

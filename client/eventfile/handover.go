@@ -15,3 +15,10 @@ type Resale struct {
 	// Tickets can be returned until this many hours before the start.
 	HoursBefore uint16 `yaml:"until_hours_before,omitempty" max:"HoursBeforeMax" default:"until the start" example:"24"`
 }
+
+// TicketCodes configures when holders get the codes of their tickets.
+type TicketCodes struct {
+	// Pages, PDFs, wallet passes, emails and the API have no codes until this many hours before the start, or until the doors
+	// open. A tout then has nothing to deliver.
+	HoursBefore uint16 `yaml:"from_hours_before,omitempty" max:"HoursBeforeMax" default:"at once" example:"3"`
+}

@@ -13,6 +13,8 @@ import (
 
 // Queue configures the waiting room.
 type Queue struct {
+	// With `false` there is no waiting room, and the block has only a challenge for the waitlist and for free tickets.
+	Enabled *bool `yaml:"enabled,omitempty" default:"true" example:"false"`
 	// When buyers can join.
 	Opens Time `yaml:"opens,omitempty" example:"2026-11-27 09:00"`
 	// End of the time to join before the draw.
@@ -34,10 +36,14 @@ type Queue struct {
 	// How buyers prove who they are: not at all, with a link in a mail, with an account at a provider, or with an
 	// account of the shop that embeds the waiting room.
 	Identity string `yaml:"identity,omitempty" enum:"anonymous link oidc assertion" default:"anonymous" example:"link"`
-	// What slows down bots that join.
+	// What slows down bots. It guards the waiting room, ballots, the waitlist, free tickets, and emails to addresses that are
+	// not confirmed.
 	Challenge string `yaml:"challenge,omitempty" enum:"none work captcha" default:"none" example:"work"`
 	// Difficulty of `challenge: work`. Each bit doubles the time.
 	WorkBits uint8 `yaml:"work_bits,omitempty" max:"WorkBitsMax" example:"18"`
+	// Give every entry of a waiting room or a ballot the same chance, however many come from its network. Use it only if most
+	// buyers share a few addresses.
+	Unweighted bool `yaml:"unweighted,omitempty"`
 	// Public randomness that is unknown before the draw. Frontends fetch it from drand.
 	Beacon *Beacon `yaml:"beacon,omitempty"`
 }
@@ -62,7 +68,7 @@ func (f *reader) readQueue(in *Queue) {
 		return
 	}
 	q := &f.spec.Queue
-	q.Enabled = true
+	q.Enabled = in.Enabled == nil || *in.Enabled
 	opens := f.time(in.Opens, "queue.opens")
 	draw := f.time(in.Draw, "queue.draw")
 	sale := f.time(in.Sale, "queue.sale")
@@ -86,6 +92,9 @@ func formatQueue(out *Event, s *eventspec.Spec) {
 	q := &s.Queue
 	z := &s.TimeZone
 	if !q.Enabled {
+		if out.Queue != nil {
+			out.Queue.Enabled = new(false)
+		}
 		return
 	}
 	out.Queue = cmp.Or(out.Queue, &Queue{})

@@ -99,6 +99,29 @@ func (d DurationOrNone) MarshalYAML() (any, error) {
 	return time.Duration(d), nil
 }
 
+// CountOrNone is a number from 1 to 65,535, NoLimit, or 0 for the default.
+type CountOrNone int32
+
+// NoLimit turns off a limit. A file writes it as "none".
+const NoLimit CountOrNone = -1
+
+// UnmarshalYAML implements yaml.Unmarshaler.
+func (c *CountOrNone) UnmarshalYAML(n *yaml.Node) error {
+	if n.Value == "none" {
+		*c = NoLimit
+		return nil
+	}
+	return n.Decode((*int32)(c))
+}
+
+// MarshalYAML implements yaml.Marshaler.
+func (c CountOrNone) MarshalYAML() (any, error) {
+	if c == NoLimit {
+		return "none", nil
+	}
+	return int32(c), nil
+}
+
 // Percent is a percentage from 0 to 100 with at most two decimals, such as "19" or "7.5".
 type Percent string
 

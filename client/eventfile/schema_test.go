@@ -41,6 +41,7 @@ var valueSchemas = map[reflect.Type]string{
 	reflect.TypeFor[Percent]():        `{"type": ["string", "number"], "format": "percentage"}`,
 	reflect.TypeFor[Time]():           `{"type": ["string", "number"], "format": "time"}`,
 	reflect.TypeFor[time.Duration]():  `{"type": ["string", "number"], "format": "time-span"}`,
+	reflect.TypeFor[CountOrNone]():    `{"anyOf": [{"const": "none"}, {"type": "integer", "minimum": 0, "maximum": 65535}]}`,
 	reflect.TypeFor[DurationOrNone](): `{"anyOf": [{"const": "none"}, {"$ref": "#/$defs/Duration"}]}`,
 	reflect.TypeFor[Labels]():         `{"type": ["string", "number", "array"], "items": {"$ref": "#/$defs/string"}}`,
 	reflect.TypeFor[Point]():          `{"type": "array", "minItems": 2, "maxItems": 2, "items": {"type": "number"}}`,

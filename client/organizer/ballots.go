@@ -30,6 +30,63 @@ names or addresses. With it anyone can recompute the result, with "ballot verify
 	Example: "holdfast ballot record hamlet --file ballot.jsonl",
 })
 
+// ListWinners lists the entrants who were offered seats, by their position, with whether they have paid.
+var ListWinners = define[WinnersRequest, EntrantList](Row{Name: "listWinners", Route: "GET /events/{event}/ballot/winners",
+	Roles: Reviewers, Command: "ballot winners", TakesShow: true, Needs: MasterKeys,
+	Summary: "List the entrants who were offered seats, and whether they have paid",
+	Columns: entrantColumns,
+})
+
+const entrantColumns = "position mail state date order"
+
+// FindEntrant finds the entry of an email address, in any spelling of its mailbox. The list is empty if there is none.
+var FindEntrant = define[EntrantSearch, EntrantList](Row{Name: "findEntrant", Route: "POST /events/{event}/ballot/entrant-searches",
+	Roles: Reviewers, Command: "ballot find", TakesShow: true, Needs: MasterKeys,
+	Summary: "Find the entry of an email address",
+	Args:    "EVENT MAIL",
+	Columns: entrantColumns + " obstacle group",
+})
+
+// RemindWinners emails the entrants whose seats are held and not paid. Within 6 hours of the last reminder it sends nothing, so
+// it is safe to repeat.
+var RemindWinners = define[EventRef, Ballot](Row{Name: "remindWinners", Route: "POST /events/{event}/ballot/reminders",
+	Roles: Reviewers, Command: "ballot remind", TakesShow: true,
+	Summary: "Email the winners who have not paid yet",
+	Help:    "It sends nothing within 6 hours of the last reminder.",
+})
+
+// WinnersRequest asks for a page of winners.
+type WinnersRequest struct {
+	BallotRequest
+	Cursor string `json:"-" query:"cursor"`
+}
+
+// EntrantSearch has the address to look for.
+type EntrantSearch struct {
+	BallotRequest
+	Mail string `json:"mail"`
+}
+
+// EntrantList is a page of entrants. It may be empty although more follow.
+type EntrantList struct {
+	Items []Entrant `json:"items"`
+	Paging
+}
+
+// Entrant is an entry of a ballot, as staff see it.
+type Entrant struct {
+	Mail     string     `json:"mail,omitempty"` // missing if it was erased
+	State    string     `json:"state"`          // entered, waiting, offered, bought, missed or withdrawn
+	Tickets  int        `json:"tickets"`        // that it wishes for
+	Position int        `json:"position,omitempty"`
+	Obstacle string     `json:"obstacle,omitempty"` // why it can get no seats, such as buyer_banned
+	Date     string     `json:"date,omitempty"`     // the event of its offer
+	PayBy    *time.Time `json:"pay_by,omitempty"`   // while it is offered
+	Order    string     `json:"order,omitempty"`    // the code, once it is bought
+	OrderID  string     `json:"order_id,omitempty"`
+	Group    string     `json:"group,omitempty"` // of its mailbox: DecideGroup excludes or allows it
+}
+
 // BallotCheck is the name of the checks of an event that advise on its ballots.
 const BallotCheck = "ballot"
 
@@ -59,6 +116,7 @@ type Ballot struct {
 	OpensAt time.Time   `json:"opens_at"`
 	Rules   BallotRules `json:"rules"`
 	Entries int         `json:"entries"`
+	Banned  int         `json:"banned,omitempty"` // entries that staff excluded before the seal
 
 	Digest string     `json:"digest,omitempty"`  // the SHA-256 of the sealed record, in hex
 	DrawAt *time.Time `json:"draw_at,omitempty"` // when the draw becomes possible
@@ -70,6 +128,8 @@ type Ballot struct {
 	Seats     int        `json:"seats"`   // their tickets
 	Offers    int        `json:"offers"`  // entries that were offered seats so far, the winners included
 	Waiting   int        `json:"waiting"` // entries that may still get an offer
+
+	RemindedAt *time.Time `json:"reminded_at,omitempty"` // when those who have not paid were last reminded
 }
 
 // BallotDemand compares the wishes of a ballot with its seats. Sections and prices count all dates together.
@@ -77,6 +137,8 @@ type BallotDemand struct {
 	Ballot          Ballot      `json:"ballot"`
 	Total           Demand      `json:"total"`
 	Free            int         `json:"free"`        // seats of the ballot that are free now, on all dates
+	Paid            int         `json:"paid"`        // offers that are bought
+	Unpaid          int         `json:"unpaid"`      // offers whose seats are still held
 	Wheelchairs     int         `json:"wheelchairs"` // spaces that are wished for
 	FreeWheelchairs int         `json:"free_wheelchairs"`
 	Dates           []DemandRow `json:"dates"`

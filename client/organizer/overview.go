@@ -96,6 +96,7 @@ type Alert struct {
 	Title  string   `json:"title"`
 	Text   string   `json:"text"`
 	Orders []string `json:"orders,omitempty"` // ids of some orders that have the problem
+	Group  string   `json:"group,omitempty"`  // the id of a suspicious group: see GetGroup
 }
 
 // Capacity returns the number of seats that are not blocked.

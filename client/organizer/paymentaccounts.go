@@ -8,7 +8,7 @@ var ListPaymentAccounts = define[None, PaymentAccountList](Row{Name: "listPaymen
 	Columns: paymentAccountColumns,
 })
 
-const paymentAccountColumns = "account source mode methods webhook_url:webhook"
+const paymentAccountColumns = "account source mode methods webhook_url:webhook former_owner"
 
 // PaymentAccountList has the organization's own accounts, the newest first, and then those that an operator has granted.
 // New events get the first.
@@ -27,6 +27,9 @@ type PaymentAccount struct {
 	Methods           []string `json:"methods,omitempty"`
 	RequestsPerSecond uint32   `json:"requests_per_second,omitempty"`
 	WebhookURL        string   `json:"webhook_url,omitempty"` // where the provider must send its webhooks
+	// FormerOwner is set if whoever connected the account is no longer an owner. No further event can name it until an owner
+	// confirms it: see ConfirmPaymentAccount.
+	FormerOwner string `json:"former_owner,omitempty"`
 }
 
 // ConnectPaymentAccount stores the keys of the organization's own account, after the provider has accepted them. Keys of
@@ -60,6 +63,15 @@ var DisconnectPaymentAccount = define[PaymentAccountRef, None](Row{Name: "discon
 	Summary: "Delete the keys of an organization's own account",
 	Args:    "ORGANIZATION ACCOUNT",
 	Help:    "Its events then take no payments, and their captures and refunds wait until it is connected again.",
+	Then:    ListPaymentAccounts.Row,
+})
+
+// ConfirmPaymentAccount says that an account which a former owner has connected belongs to the organization.
+var ConfirmPaymentAccount = define[PaymentAccountRef, None](Row{Name: "confirmPaymentAccount",
+	Route: "POST /payment-accounts/{account}/confirmation", Roles: Owners, Command: "payments confirm",
+	Summary: "Keep an account that a former owner has connected",
+	Args:    "ORGANIZATION ACCOUNT",
+	Help:    "First check at Stripe that it pays out to your bank, and that the former owner has no access to it.",
 	Then:    ListPaymentAccounts.Row,
 })
 

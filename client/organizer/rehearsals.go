@@ -46,6 +46,7 @@ type RehearsalPlan struct {
 	Wishes         uint32 `json:"wishes,omitempty" help:"percentage of visitors who choose seats with a wish while they wait"`
 	LoseLeader     bool   `json:"lose_leader,omitempty" help:"hold up the crowd's changes for a second, as the loss of a leader does"`
 	Seed           uint32 `json:"seed,omitempty" help:"seed of the visitors' decisions; 0 means other visitors each time"`
+	Attacker       string `json:"attacker,omitempty" jsonschema:"enum=one-card,enum=farm,enum=idle,enum=hoard,enum=idle-farm,enum=hoard-farm" help:"add a script to the crowd: one-card, farm, idle, hoard, idle-farm or hoard-farm"`
 }
 
 // RehearsalRef names a rehearsal.
@@ -123,6 +124,16 @@ type CrowdResults struct {
 	PollsCached int64 `json:"polls_cached"` // those that a proxy or a CDN has answered
 	// Strain says why a machine of the crowd could not keep up. It is empty if all could.
 	Strain string `json:"strain,omitempty"`
+
+	Attack *AttackResults `json:"attack,omitempty"` // if the plan has an attacker
+}
+
+// AttackResults says what a script has got.
+type AttackResults struct {
+	Entries int `json:"entries"` // of the waiting room or the ballot
+	Turns   int `json:"turns"`   // sessions and offers
+	Tickets int `json:"tickets"`
+	Voided  int `json:"voided"` // payments that the shop has refused because of a limit or a ban
 }
 
 // Percentiles are the median and the 99th percentile of a time.

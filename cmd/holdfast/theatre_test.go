@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"html"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/url"
@@ -261,11 +262,12 @@ func (p *patron) isRefused(text string) {
 // pay completes the checkout form, pays by card, and ends on the page with the tickets.
 func (p *patron) pay(form url.Values) *patron {
 	p.t.Helper()
-	form["mail"] = []string{"ada@example.org"}
+	person := rand.Uint64() // with a mailbox and a card of their own
+	form["mail"] = []string{fmt.Sprintf("ada%d@example.org", person)}
 	form["name"] = []string{"Ada"}
 	form["answers.terms"] = []string{"yes"}
 	p.submit("/checkout", form)
-	card := url.Values{"payment_method": {"pm_card_visa"}}
+	card := url.Values{"payment_method": {fmt.Sprint("pm_card_visa_", person)}}
 	for _, name := range []string{"key", "client_secret"} {
 		card.Set(name, p.find(fmt.Sprintf(`name=%q value="([^"]*)"`, name)))
 	}

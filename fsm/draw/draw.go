@@ -14,9 +14,16 @@
 //	node(left, right)    SHA-256( 01 | left | right )
 //	empty chain          SHA-256( 02 | event uint32 )
 //	extended chain       SHA-256( 03 | previous chain | base uint32 | count uint32 | root )
+//	final chain          SHA-256( 06 | chain | networks uint32 | for each crowded network: id [8] | entries uint32 |
+//	                     1 if it is banned, else 0 ); without a crowded network, the chain stays as it is
 //	commitment           SHA-256( 04 | event uint32 | secret [32] )
 //	seed                 HMAC( secret, chain | N uint32 | beacon's signature [64], if one was used )
-//	position(key)        the first 8 bytes of HMAC( seed, key ), times N, divided by 2^64
+//	lot(key)             the first 8 bytes of HMAC( seed, key )
+//	position(key)        lot times (N - D), divided by 2^64
+//
+// A network with n entries and a smaller weight w is "crowded": see NetworkWeight. D is the sum of n - w over those networks.
+// For an entry of one, let lot times n be high × 2^64 + low. If high is below w, the position is low × (N - D) / 2^64.
+// Otherwise the entry is "deferred", to N - D + low × D / 2^64.
 //
 // The Merkle tree is that of RFC 6962, section 2.1: in a tree of n leaves, the size of the left subtree is the largest
 // power of two below n.
@@ -48,6 +55,7 @@ const (
 	tagBatch      = 3
 	tagCommitment = 4
 	tagEntry      = 5
+	tagWeights    = 6
 )
 
 // Leaf returns the Merkle leaf hash of a visitor's queue key.
@@ -182,28 +190,37 @@ func lotteryNumber(seed Hash, key holdfast.QueueKey) uint64 {
 	return binary.BigEndian.Uint64(h.Sum(nil))
 }
 
-// Position returns a visitor's position in the queue. participants is the number of visitors who took part in the draw;
-// they get random positions. For those who joined later, the position equals their queue number. Visitors may share a
+// Position returns the position of a visitor whose network is not crowded. participants is the number of visitors who took part
+// in the draw, and deferred is Weights.Deferred. They get random positions.
+// For those who joined later, the position equals their queue number. Visitors may share a
 // position, and then get their turn together.
 func Position(
-	seed Hash, participants uint32, number holdfast.QueueNumber, key holdfast.QueueKey,
+	seed Hash, participants, deferred uint32, number holdfast.QueueNumber, key holdfast.QueueKey,
 ) holdfast.QueuePosition {
 	if uint32(number) >= participants {
 		return holdfast.QueuePosition(number)
 	}
-	position, _ := bits.Mul64(lotteryNumber(seed, key), uint64(participants))
+	position, _ := bits.Mul64(lotteryNumber(seed, key), uint64(participants-deferred))
 	return holdfast.QueuePosition(position)
 }
 
-// SwapPartner returns with which element a Fisher–Yates shuffle of n elements swaps the i-th, counting from 0. A ballot needs
-// an order without ties, and can make this one step by step. See docs/reference/ballot-record.md.
-func SwapPartner(seed *Hash, i, n uint32) uint32 {
+// ShuffleStep returns the random numbers of one step of a ballot's Fisher–Yates shuffle, counting from 0. A ballot needs an order
+// without ties, and can make this one step by step. See docs/reference/ballot-record.md.
+func ShuffleStep(seed *Hash, step uint32) (partner, lot Fraction) {
 	var input [len(seed) + 4]byte
 	copy(input[:], seed[:])
-	binary.BigEndian.PutUint32(input[len(seed):], i)
+	binary.BigEndian.PutUint32(input[len(seed):], step)
 	random := sha256.Sum256(input[:])
-	offset, _ := bits.Mul64(binary.BigEndian.Uint64(random[:]), uint64(n-i))
-	return i + uint32(offset)
+	return Fraction(binary.BigEndian.Uint64(random[:])), Fraction(binary.BigEndian.Uint64(random[8:]))
+}
+
+// Fraction is a number from 0 to below 1, in units of 2^-64.
+type Fraction uint64
+
+// Of returns that fraction of n, rounded down.
+func (f Fraction) Of(n uint32) uint32 {
+	high, _ := bits.Mul64(uint64(f), uint64(n))
+	return uint32(high)
 }
 
 // PublicEntryID returns what stands for a ballot's entry in the public record. It does not reveal the id, and so not the order

@@ -78,10 +78,10 @@ func TestHashesAreWhatTheDocumentationSays(t *testing.T) {
 	mac.Write(k[:])
 	lot := new(big.Int).SetBytes(mac.Sum(nil)[:8])
 	want := lot.Rsh(lot.Mul(lot, big.NewInt(512)), 64).Uint64()
-	if got := draw.Position(seed, 512, 3, k); uint64(got) != want {
+	if got := draw.Position(seed, 512, 0, 3, k); uint64(got) != want {
 		t.Errorf("position %d, want %d", got, want)
 	}
-	if got := draw.Position(seed, 512, 512, k); got != 512 {
+	if got := draw.Position(seed, 512, 0, 512, k); got != 512 {
 		t.Errorf("an entry after the cut-off has position %d instead of its own number", got)
 	}
 }
@@ -159,7 +159,7 @@ func TestPositionsAreUniform(t *testing.T) {
 		seed := sha256.Sum256(fmt.Appendf(nil, "seed %d", s))
 		var count [bins]float64
 		for i := range people {
-			p := draw.Position(seed, cohort, holdfast.QueueNumber(i), key(i))
+			p := draw.Position(seed, cohort, 0, holdfast.QueueNumber(i), key(i))
 			if p >= cohort {
 				t.Fatalf("position %d of %d", p, cohort)
 			}
@@ -188,8 +188,8 @@ func TestArrivalDoesNotHelp(t *testing.T) {
 	for s := range seeds {
 		seed := sha256.Sum256(fmt.Appendf(nil, "seed %d", s))
 		for i := range 100 {
-			first += float64(draw.Position(seed, cohort, holdfast.QueueNumber(i), key(i)))
-			last += float64(draw.Position(seed, cohort, holdfast.QueueNumber(cohort-1-i), key(cohort-1-i)))
+			first += float64(draw.Position(seed, cohort, 0, holdfast.QueueNumber(i), key(i)))
+			last += float64(draw.Position(seed, cohort, 0, holdfast.QueueNumber(cohort-1-i), key(cohort-1-i)))
 		}
 	}
 	// first and last each add up 10,000 random positions. The difference between their means has a standard deviation
@@ -274,20 +274,20 @@ func TestADrawIsVerifiedFromItsRecordAlone(t *testing.T) {
 		}
 		must(t, draw.Verify(&back))
 		for i, p := range people {
-			got, err := draw.VerifyEntry(&back, p.Number, p.Key, paths[i])
-			if want := draw.Position(r.Seed, r.Participants, p.Number, p.Key); err != nil || got != want {
+			got, err := draw.VerifyEntry(&back, p.Number, p.Key, holdfast.Trait{}, paths[i])
+			if want := draw.Position(r.Seed, r.Participants, 0, p.Number, p.Key); err != nil || got != want {
 				t.Fatalf("entry %d has position %d, want %d: %v", i, want, got, err)
 			}
 		}
 		for i, p := range people[:20] {
-			if _, err := draw.VerifyEntry(&back, p.Number+1, p.Key, paths[i]); err == nil {
+			if _, err := draw.VerifyEntry(&back, p.Number+1, p.Key, holdfast.Trait{}, paths[i]); err == nil {
 				t.Errorf("entry %d was found under another number", i)
 			}
-			if _, err := draw.VerifyEntry(&back, p.Number, key(1_000_000), paths[i]); err == nil {
+			if _, err := draw.VerifyEntry(&back, p.Number, key(1_000_000), holdfast.Trait{}, paths[i]); err == nil {
 				t.Errorf("entry %d was found with another key", i)
 			}
 		}
-		if _, err := draw.VerifyEntry(&back, holdfast.QueueNumber(len(people)), people[0].Key, nil); err == nil {
+		if _, err := draw.VerifyEntry(&back, holdfast.QueueNumber(len(people)), people[0].Key, holdfast.Trait{}, nil); err == nil {
 			t.Error("an entry that does not exist was found")
 		}
 	}
@@ -425,7 +425,7 @@ func TestTheJSONFormIsPinned(t *testing.T) {
 		v := vector{
 			Number:   p.Number,
 			Key:      hex.EncodeToString(p.Key[:]),
-			Position: draw.Position(r.Seed, r.Participants, p.Number, p.Key),
+			Position: draw.Position(r.Seed, r.Participants, 0, p.Number, p.Key),
 			Path:     []string{},
 		}
 		for _, h := range paths[i] {

@@ -28,8 +28,9 @@ type Record struct {
 	// These fields describe the visitors who take part in the draw.
 	FrozenMs     int64       // when the list of participants was closed; 0 while it is open
 	Participants uint32      // number of participants
-	Chain        Hash        // running hash over all elements of Batches
+	Chain        Hash        // running hash over all elements of Batches, and then over Weights
 	Batches      []JoinBatch // the batches in which the participants joined, in order of arrival
+	Weights      Weights
 
 	// These fields are set when the draw (the waiting room's lottery) takes place.
 	Drawn    bool
@@ -111,8 +112,11 @@ func verifyParticipants(r *Record) error {
 	if next != uint64(r.Participants) {
 		return recordError("cohort", "%d places in the batches, and %d took part", next, r.Participants)
 	}
-	if chain != r.Chain {
-		return recordError("chain", "another follows from the batches")
+	if err := r.Weights.Check(r.Participants); err != nil {
+		return err
+	}
+	if r.Weights.Seal(chain) != r.Chain {
+		return recordError("chain", "another follows from the batches and the networks")
 	}
 	return nil
 }
@@ -152,9 +156,9 @@ func verifyRound(r *Record) error {
 }
 
 // VerifyEntry checks that the queue entry with this number and key took part in the draw, and returns its position. It
-// does not check the record itself: call Verify for that.
+// does not check the record itself: call Verify for that. network is the one that the visitor was told on joining.
 func VerifyEntry(
-	r *Record, number holdfast.QueueNumber, key holdfast.QueueKey, path []Hash,
+	r *Record, number holdfast.QueueNumber, key holdfast.QueueKey, network holdfast.Trait, path []Hash,
 ) (holdfast.QueuePosition, error) {
 	// Find the batch that contains the queue entry: the one before the first batch with higher queue numbers.
 	after := sort.Search(len(r.Batches), func(i int) bool { return r.Batches[i].Base > number })
@@ -169,28 +173,30 @@ func VerifyEntry(
 	if !r.Drawn {
 		return 0, recordError("drawn", "the queue is not drawn yet")
 	}
-	return Position(r.Seed, r.Participants, number, key), nil
+	return r.Weights.Position(r.Seed, r.Participants, r.Weights.Deferred(), number, key, network), nil
 }
 
 // The following types define how a Record is encoded as JSON.
 
 type recordJSON struct {
-	Format     int         `json:"format"`
-	Event      uint32      `json:"event"`
-	Commitment string      `json:"commitment"`
-	OpenedMs   int64       `json:"opened_ms"`
-	DrawMs     int64       `json:"draw_ms"`
-	Beacon     *beaconJSON `json:"beacon,omitempty"`
-	FrozenMs   int64       `json:"frozen_ms"`
-	Cohort     uint32      `json:"cohort"`
-	Chain      string      `json:"chain"`
-	Batches    []batchJSON `json:"headers"` // the key differs from the name, but is part of the published format
-	Drawn      bool        `json:"drawn"`
-	DrawnMs    int64       `json:"drawn_ms,omitempty"`
-	Secret     string      `json:"secret,omitempty"`
-	Round      *roundJSON  `json:"round,omitempty"`
-	Fallback   bool        `json:"fallback,omitempty"`
-	Seed       string      `json:"seed,omitempty"`
+	Format     int           `json:"format"`
+	Event      uint32        `json:"event"`
+	Commitment string        `json:"commitment"`
+	OpenedMs   int64         `json:"opened_ms"`
+	DrawMs     int64         `json:"draw_ms"`
+	Beacon     *beaconJSON   `json:"beacon,omitempty"`
+	FrozenMs   int64         `json:"frozen_ms"`
+	Cohort     uint32        `json:"cohort"`
+	Chain      string        `json:"chain"`
+	Batches    []batchJSON   `json:"headers"` // the key differs from the name, but is part of the published format
+	Networks   uint32        `json:"networks,omitempty"`
+	Crowded    []crowdedJSON `json:"crowded,omitempty"`
+	Drawn      bool          `json:"drawn"`
+	DrawnMs    int64         `json:"drawn_ms,omitempty"`
+	Secret     string        `json:"secret,omitempty"`
+	Round      *roundJSON    `json:"round,omitempty"`
+	Fallback   bool          `json:"fallback,omitempty"`
+	Seed       string        `json:"seed,omitempty"`
 }
 
 type beaconJSON struct {
@@ -208,6 +214,12 @@ type batchJSON struct {
 	Base  uint32 `json:"base"`
 	Count uint32 `json:"count"`
 	Root  string `json:"root"`
+}
+
+type crowdedJSON struct {
+	Network string `json:"network"`
+	Entries uint32 `json:"entries"`
+	Banned  bool   `json:"banned,omitempty"`
 }
 
 type roundJSON struct {
@@ -229,6 +241,10 @@ func (r *Record) MarshalJSON() ([]byte, error) {
 		Chain:      hex.EncodeToString(r.Chain[:]),
 		Batches:    make([]batchJSON, 0, len(r.Batches)),
 		Drawn:      r.Drawn,
+		Networks:   r.Weights.Networks,
+	}
+	for _, n := range r.Weights.Crowded {
+		j.Crowded = append(j.Crowded, crowdedJSON{n.ID.String(), n.Entries, n.Banned})
 	}
 	if b := &r.Beacon; b.Kind != holdfast.BeaconNone {
 		j.Beacon = &beaconJSON{
@@ -295,6 +311,12 @@ func (r *Record) UnmarshalJSON(b []byte) error {
 		batch := JoinBatch{Base: holdfast.QueueNumber(h.Base), Count: h.Count}
 		read.into("headers", h.Root, batch.Root[:])
 		r.Batches = append(r.Batches, batch)
+	}
+	r.Weights.Networks = j.Networks
+	for _, n := range j.Crowded {
+		network := CrowdedNetwork{Entries: n.Entries, Banned: n.Banned}
+		read.into("crowded", n.Network, network.ID[:])
+		r.Weights.Crowded = append(r.Weights.Crowded, network)
 	}
 	if j.Beacon != nil {
 		r.Beacon = holdfast.Beacon{GenesisMs: j.Beacon.GenesisMs, PeriodMs: j.Beacon.PeriodMs, Round: j.Beacon.Round}

@@ -55,7 +55,7 @@ func TestSecretHolderCanSteerDrawWithoutBeacon(t *testing.T) {
 	best := holdfast.QueuePosition(1000)
 	for try := range 5000 {
 		k := key(try)
-		if p := draw.Position(draw.Seed(secret, lastJoiner(k), 1000, nil), 1000, 999, k); p < best {
+		if p := draw.Position(draw.Seed(secret, lastJoiner(k), 1000, nil), 1000, 0, 999, k); p < best {
 			best = p
 		}
 	}
@@ -79,12 +79,12 @@ func TestBeaconPreventsSteeringTheDraw(t *testing.T) {
 		// that would get the best position.
 		for try := range 200 {
 			k := key(int(round)*1000 + try)
-			if p := draw.Position(draw.Seed(secret, lastJoiner(k), 1000, guess), 1000, 999, k); p < at {
+			if p := draw.Position(draw.Seed(secret, lastJoiner(k), 1000, guess), 1000, 0, 999, k); p < at {
 				best = k
 				at = p
 			}
 		}
-		sum += int(draw.Position(draw.Seed(secret, lastJoiner(best), 1000, signed(200+round)), 1000, 999, best))
+		sum += int(draw.Position(draw.Seed(secret, lastJoiner(best), 1000, signed(200+round)), 1000, 0, 999, best))
 	}
 	// If the attack fails, positions are uniform in 1..1000. The mean of 60 of them is then 500, with a standard
 	// deviation of 37. Allow five standard deviations.
@@ -104,7 +104,7 @@ func TestWithoutTheSecretNoKeyIsBetter(t *testing.T) {
 	} {
 		sum := 0
 		for i := range 4000 {
-			sum += int(draw.Position(seed, 10_000, holdfast.QueueNumber(i), make(i)))
+			sum += int(draw.Position(seed, 10_000, 0, holdfast.QueueNumber(i), make(i)))
 		}
 		// If positions are random, their mean is 5,000 with a standard deviation of 46. Allow five standard deviations.
 		if mean := sum / 4000; mean < 4770 || mean > 5230 {
@@ -140,7 +140,7 @@ func TestADroppedVisitorHasTheProof(t *testing.T) {
 		if err := draw.Verify(&forged); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
-		if _, err := draw.VerifyEntry(&forged, people[5].Number, people[5].Key, paths[5]); err == nil {
+		if _, err := draw.VerifyEntry(&forged, people[5].Number, people[5].Key, holdfast.Trait{}, paths[5]); err == nil {
 			t.Errorf("%s, but the visitor's path still leads to the root", name)
 		}
 		if forged.Chain == honest.Chain {
@@ -153,7 +153,7 @@ func TestADroppedVisitorHasTheProof(t *testing.T) {
 func TestOneKeyHasOnePosition(t *testing.T) {
 	for s := range 50 {
 		seed := sha256.Sum256(fmt.Appendf(nil, "seed %d", s))
-		if a, b := draw.Position(seed, 5000, 3, key(1)), draw.Position(seed, 5000, 4000, key(1)); a != b {
+		if a, b := draw.Position(seed, 5000, 0, 3, key(1)), draw.Position(seed, 5000, 0, 4000, key(1)); a != b {
 			t.Fatalf("one key has the positions %d and %d", a, b)
 		}
 	}

@@ -112,3 +112,9 @@ func (s *Spec) BallotPhaseNamed(name string, unixMs int64) int {
 	}
 	return slices.IndexFunc(s.Phases, func(p Phase) bool { return p.Name == name && p.IsBallot() })
 }
+
+// HasDraw reports whether a waiting room or a ballot decides who buys, in any phase.
+func (s *Spec) HasDraw() bool {
+	return len(s.Phases) == 0 && s.Queue.Enabled ||
+		slices.ContainsFunc(s.Phases, func(p Phase) bool { return p.WaitingRoom || p.IsBallot() })
+}

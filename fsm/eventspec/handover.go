@@ -28,3 +28,26 @@ func (h Handover) validate(field string) error {
 	}
 	return nil
 }
+
+// CodesWithheldUntilMs returns when the holders of tickets get their codes, or 0 if they have them at the time nowMs. Both are
+// Unix milliseconds. The codes appear no later than the doors open.
+func (s *Spec) CodesWithheldUntilMs(nowMs int64) int64 {
+	if s.CodesHoursBefore == 0 || !s.Details.Starts.IsSet() {
+		return 0
+	}
+	atMs := s.Details.Starts.UnixMs - int64(s.CodesHoursBefore)*hourMs
+	if doors := s.Details.Doors; doors.IsSet() {
+		atMs = min(atMs, doors.UnixMs)
+	}
+	if nowMs >= atMs {
+		return 0
+	}
+	return atMs
+}
+
+func (s *Spec) validateCodesHours() error {
+	if s.CodesHoursBefore > HoursBeforeMax {
+		return invalid("codes_hours_before", "%d, at most %d", s.CodesHoursBefore, HoursBeforeMax)
+	}
+	return nil
+}

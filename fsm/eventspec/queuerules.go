@@ -7,7 +7,7 @@ import (
 )
 
 // QueueRules configures an event's waiting room. If Enabled is false, there is no waiting room, and buyers can hold
-// seats without being admitted first. Fields that list a default use it when they are zero.
+// seats without being admitted first. It may then have only a challenge, which guards the event's other ways in. Fields that list a default use it when they are zero.
 type QueueRules struct {
 	Enabled bool `cbor:"1,keyasint,omitzero"`
 	// OpensMs is when visitors may start joining, DrawMs is when entry to the draw closes, and SaleMs is when the sale
@@ -38,6 +38,9 @@ type QueueRules struct {
 	Beacon holdfast.Beacon `cbor:"14,keyasint,omitzero"`
 	// How long the draw waits for the beacon; default 10 minutes.
 	FallbackMs uint32 `cbor:"15,keyasint,omitzero"`
+	// Unweighted gives every entry of a waiting room or a ballot full weight, however many its network has: see
+	// draw.NetworkWeight.
+	Unweighted bool `cbor:"16,keyasint,omitzero"`
 }
 
 // Identity is the method by which the queue tells one visitor from another.
@@ -51,7 +54,8 @@ const (
 	ByAssertion Identity = 3 // an account of the shop that embeds the waiting room
 )
 
-// Challenge says what a visitor must do before joining the queue, to deter bots.
+// Challenge says what a visitor must do to deter bots: before joining a queue, a ballot or a waitlist, before a free order, and
+// before an email is sent to an address that is not confirmed.
 type Challenge uint8
 
 // The kinds of challenges that deter bots from joining the queue.
@@ -97,11 +101,8 @@ func (q QueueRules) WithDefaults() QueueRules {
 }
 
 func (q *QueueRules) validate() error {
-	if !q.Enabled {
-		if *q != (QueueRules{}) {
-			return invalid("queue", "the queue is not enabled, but it has rules")
-		}
-		return nil
+	if !q.Enabled && *q != (QueueRules{Challenge: q.Challenge, WorkBits: q.WorkBits}) {
+		return invalid("queue", "the queue is not enabled, but it has other rules than a challenge")
 	}
 	last := int64(0)
 	for _, t := range []struct {
@@ -182,10 +183,11 @@ func validateBeacon(field string, b *holdfast.Beacon) error {
 }
 
 // SameDrawSettings reports whether two sets of rules agree on the settings that cannot change once the queue is open:
-// the opening time, the cut-off time for the draw, the source of randomness, and how visitors are identified.
+// the opening time, the cut-off time for the draw, the source of randomness, and how visitors are identified
+// and weighted.
 func (q *QueueRules) SameDrawSettings(other *QueueRules) bool {
 	return q.Enabled == other.Enabled && q.OpensMs == other.OpensMs && q.DrawMs == other.DrawMs &&
 		q.Beacon == other.Beacon &&
 		q.FallbackMs == other.FallbackMs &&
-		q.Identity == other.Identity
+		q.Identity == other.Identity && q.Unweighted == other.Unweighted
 }

@@ -55,6 +55,8 @@ type Spec struct {
 	// Whether tickets can be passed on, and whether they can be returned for resale.
 	Transfers Handover `cbor:"30,keyasint,omitzero"`
 	Resale    Handover `cbor:"31,keyasint,omitzero"`
+	// CodesHoursBefore, if not 0, withholds the tickets' codes from their holders until this many hours before the start.
+	CodesHoursBefore uint16 `cbor:"32,keyasint,omitzero"`
 	// Days are those of a festival, in order. Entrances are the names of its doors. Tiers refer to both by position.
 	Days      []Day    `cbor:"46,keyasint,omitempty"`
 	Entrances []string `cbor:"47,keyasint,omitempty"`
@@ -70,7 +72,7 @@ type HoldRules struct {
 	// Delay before a buyer can hold again after a hold expires; default 30,000.
 	CoolDownMs   uint32 `cbor:"4,keyasint,omitzero"`
 	SeatsPerHold uint8  `cbor:"5,keyasint,omitzero"` // maximum seats in one hold; default 8
-	// Maximum seats, held plus sold, per buyer; 0 means no limit.
+	// The limit per person: the most tickets for the show of one buyer, one mailbox and one card; 0 means no limit.
 	SeatsPerBuyer uint16 `cbor:"6,keyasint,omitzero"`
 	// Refuse a selection that needlessly leaves a single seat between taken ones.
 	NoOrphans     bool `cbor:"7,keyasint,omitzero"`
@@ -273,7 +275,7 @@ func (s *Spec) validateFields() error {
 		return err
 	}
 	if err := cmp.Or(s.validateAllocations(), s.validatePlan(), s.validateWaitlistAndPostponement(),
-		s.Transfers.validate("transfers"), s.Resale.validate("resale")); err != nil {
+		s.Transfers.validate("transfers"), s.Resale.validate("resale"), s.validateCodesHours()); err != nil {
 		return err
 	}
 	err := cmp.Or(s.validatePrices(), s.Queue.validate(), s.validatePhases(), s.PaymentRules.validate(),

@@ -47,6 +47,9 @@ type Ballot struct {
 	Digest [32]byte  // of the record: see docs/reference/ballot-record.md
 	DrawAt time.Time // when the draw becomes possible
 	Round  uint64    // of the beacon; 0 without one
+	Banned int       // entries that staff have excluded
+	// AbandonedAt is set if the ballot was abandoned after its seal. From DrawAt on, the organizer may have known the result.
+	AbandonedAt time.Time
 
 	// These are set from BallotDrawing on.
 	DrawnAt   time.Time
@@ -55,6 +58,8 @@ type Ballot struct {
 	Seats     int       // their tickets
 	Offers    int       // entries that were offered seats so far, the winners included
 	Waiting   int       // entries that may still get an offer
+
+	RemindedAt time.Time // when staff last asked to remind those who have not paid; zero if never
 }
 
 // BallotWish says which tickets an entry is for: all of them or none. Sections have names, because their numbers differ
@@ -118,8 +123,8 @@ type BallotEntry struct {
 	Receipt  string
 	Position int // in the order of the draw, from 1; 0 until then
 	// Obstacle is 0, or says why the entry gets no seats in the ballot's phase, however many are free: EventClosed if its dates
-	// are cancelled, CodeInvalid if its code or address is good for none of them, or BuyerOverLimit. For an entry with an offer
-	// it is EventClosed if that date is cancelled.
+	// are cancelled, CodeInvalid if its code or address is good for none of them, BuyerOverLimit, or BuyerBanned. For an entry
+	// with an offer it is EventClosed if that date is cancelled.
 	Obstacle Outcome
 	// OfferCancelled is true if the entry waits again, because the date of its unpaid offer was cancelled.
 	OfferCancelled bool
@@ -136,6 +141,22 @@ type BallotStatus struct {
 	Ballot Ballot
 	Entry  *BallotEntry // nil if there is no such entry
 }
+
+// Entrant is an entry as staff see it.
+type Entrant struct {
+	BallotEntry
+	Traits Traits
+	Order  OrderCode // 0 unless it is BallotBought
+}
+
+// EntrantPage is a part of a list of entrants. Next is where the list goes on, or 0 at its end.
+type EntrantPage struct {
+	Entrants []Entrant
+	Next     uint32
+}
+
+// BallotReminderGap is the least time between two reminders to the winners of a ballot.
+const BallotReminderGap = 6 * time.Hour
 
 // Demand counts entries and the tickets that they are for.
 type Demand struct{ Entries, Tickets int }
@@ -162,6 +183,7 @@ type BallotDemand struct {
 	Total                   Demand
 	Wheelchairs             int // spaces that are wished for
 	FreeWheelchairs         int
+	Paid, Unpaid            int         // offers that are sold, and those that are still held
 	Dates, Sections, Prices []DemandRow // prices from the lowest
 }
 
@@ -181,5 +203,11 @@ func (id HoldID) IsBallotEntry() bool { return [2]byte(id[:]) == ballotEntryPref
 // BallotOffer returns the id of the hold with which the entry with this id is offered seats on a date.
 func (id HoldID) BallotOffer(date EventID) HoldID {
 	copy(id[:], mailedOfferPrefix[:])
+	return HoldID(CommandID(id).ForEvent(date))
+}
+
+// BallotEntry is the inverse of BallotOffer, for an entry that was made on the given date.
+func (id HoldID) BallotEntry(date EventID) HoldID {
+	copy(id[:], ballotEntryPrefix[:])
 	return HoldID(CommandID(id).ForEvent(date))
 }

@@ -20,7 +20,7 @@ type Effect struct {
 	// Transfer is set if a mail goes to the friend of this transfer, and not to the buyer.
 	Transfer TransferID `cbor:",omitzero"`
 	// Subject and Text are the organizer's own words in a leased mail. That of a postponement or a cancellation may have
-	// a Text.
+	// a Text. That of NotificationBanned says how to appeal.
 	Subject string `cbor:",omitzero"`
 	Text    string `cbor:",omitzero"`
 

@@ -52,12 +52,13 @@ const (
 	HistoryMovedIn         HistoryKind = 24 // from another date
 	HistoryGivenOut        HistoryKind = 25 // staff have read or printed the codes
 	HistoryCancelled       HistoryKind = 26 // the buyer has not paid again in time
+	HistoryBanned          HistoryKind = 27 // staff have cancelled it with its group
 )
 
 var historyKindNames = []string{"", "booked", "captured", "refund_paid", "refund_retried", "mail_requested",
 	"mail_sent", "mail_failed", "friend_mailed", "address_changed", "details_changed", "erased", "reseated", "offered",
 	"offer_withdrawn", "passed_on", "recalled", "returned", "return_withdrawn", "scanned_in", "scanned_out",
-	"scan_refused", "scan_undone", "moved_out", "moved_in", "given_out", "cancelled"}
+	"scan_refused", "scan_undone", "moved_out", "moved_in", "given_out", "cancelled", "banned"}
 
 func (k HistoryKind) String() string { return enumName(historyKindNames, "history_kind_", uint8(k)) }
 

@@ -32,6 +32,9 @@ type Hold struct {
 	Attempt   Attempt // number of the latest payment attempt, or 0 if there has been none
 	// Payment is the provider's id of that attempt's payment, if the shard knows it. Only GetHold sets it.
 	Payment string `cbor:",omitzero"`
+	// PaymentRefusal is 0, or says why the shard has voided that payment: BuyerBanned, MailboxOverLimit or CardOverLimit.
+	// Only GetHold sets it.
+	PaymentRefusal Outcome `cbor:",omitzero"`
 	// Quote is the hold's price without a promotion code. HasPerson is true if the buyer's personal data is stored.
 	// Only GetHold sets these two fields, and only for an open hold of an event with payment settings.
 	Quote     *Quote

@@ -123,6 +123,9 @@ const (
 	// TurnMissed: the visitor did not enter the shop before their turn ended. The result contains their new position in
 	// the queue.
 	TurnMissed Outcome = 81
+	// TurnDeferred: the visitor's network has had its share of turns, and people from other networks wait behind it. The
+	// result contains the visitor's new position. This happens at most once to an entry.
+	TurnDeferred Outcome = 37
 	// SessionsFull: the shop already has the maximum number of visitors. This visitor keeps their turn and can retry.
 	SessionsFull Outcome = 82
 	// SessionRequired: the event has a waiting room, and the buyer has not been admitted to the shop. The buyer must
@@ -165,6 +168,17 @@ const (
 	// BuyerOverLimit: the buyer would exceed the event's limit of tickets per buyer. The result says how many more are
 	// allowed.
 	BuyerOverLimit Outcome = 32
+	// MailboxOverLimit: with the show's other orders for this mailbox, the buyer would exceed the limit per person.
+	MailboxOverLimit Outcome = 33
+	// CardOverLimit: with the show's other orders that this card has paid, the buyer would exceed the limit per person.
+	// The shard voids the payment.
+	CardOverLimit Outcome = 34
+	// BuyerBanned: staff have banned a group to which the buyer belongs: see Banned. The shard voids a payment.
+	BuyerBanned Outcome = 35
+	// MailboxHasEntry: another address of the same mailbox has entered the ballot.
+	MailboxHasEntry Outcome = 36
+	// DecisionsFull: staff have decided about DecisionsMax groups on this date.
+	DecisionsFull Outcome = 38
 
 	// BallotOnly: the current phase is a ballot, so buyers can neither choose seats nor join the waitlist.
 	BallotOnly Outcome = 86
@@ -322,7 +336,7 @@ func Outcomes() []Outcome {
 		OrganizationFull, UsersFull, PicturesFull, CodesFull, EventMoved, EventNotMovable, EventOffloaded,
 		EventNotFinished, BallotOnly, BallotNotOpen, QueueNotOpen, QueueEnded, QueueConflict, QueueNotDrawn,
 		QueueFull, BeaconPending, BeaconInvalid,
-		QueueProofInvalid, QueueEntryUsed, TurnPending, TurnMissed, QueuePaused, SessionsFull,
+		QueueProofInvalid, QueueEntryUsed, TurnPending, TurnDeferred, TurnMissed, QueuePaused, SessionsFull,
 		SessionRequired, CodeRequired, CodeInvalid, CodeUsedUp, SelectionInvalid, HoldTooLarge, HoldUnknown,
 		HoldExpired, HoldReleased, HoldNotYours, HoldInPayment, HoldAlreadySold, HoldNotExtendable, BuyerHasHold,
 		BuyerCoolingDown, BuyerOverLimit, BallotFull, HallSealed, SearchDeferred, WaitlistNotNeeded, WaitlistFull,
@@ -331,7 +345,8 @@ func Outcomes() []Outcome {
 		ExtraUnavailable, WheelchairLimit, CompanionAlone, PriceTypeLimit,
 		AttemptStale, AmountMismatch, PaymentReused, PaymentRequired, PaymentsPaused,
 		AttemptOver, AttemptsExhausted, AmountTooSmall, PromoUnknown, PromoUsedUp, PaymentAccountMismatch, PaymentUnknown,
-		PaymentInUse, InvoiceRefused, OrderUnknown, InvoiceNotOpen, OrderNotPaid, OrderDisputed, DisputesFull,
+		PaymentInUse, InvoiceRefused, BuyerBanned, MailboxHasEntry, MailboxOverLimit, CardOverLimit, DecisionsFull,
+		OrderUnknown, InvoiceNotOpen, OrderNotPaid, OrderDisputed, DisputesFull,
 		SeatNotInOrder, EffectNotFound, RestoreEpochStale, OrderWithoutMail, RefundPending, RefundTooLarge, LedgerFull,
 		ReturnNotAllowed, ScanNotFound, ScanIDReused, ScansFull, TransferEnded, TicketChanged, TransferNotAllowed,
 		TicketNotValid, TicketUsed, TransferPending, TransferLimit, ReturnTooEarly, ReturnUnsellable, MoveNotAllowed, SeatTaken,
@@ -464,6 +479,18 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"buyer_over_limit",
 		"more seats than one buyer may have for this event; no seats were taken",
 	},
+	MailboxOverLimit: {"mailbox_over_limit",
+		"with the other orders for this email address, these are more tickets than one person may have; nothing was charged"},
+	CardOverLimit: {"card_over_limit",
+		"with the other orders that this card has paid, these are more tickets than one person may have; nothing is charged"},
+	BuyerBanned: {"buyer_banned",
+		"the organizer has excluded you from this sale; nothing is charged: if that is a mistake, contact the organizer"},
+	MailboxHasEntry: {"mailbox_has_entry",
+		"another address of this mailbox has entered the ballot; you were not entered: sign in with that address"},
+	DecisionsFull: {"decisions_full",
+		"the event has the maximum number of decisions about groups; nothing was changed: clear one that you no longer need"},
+	TurnDeferred: {"turn_deferred",
+		"many people on your network have had their turn, so others go first; you have a new position and will be called again"},
 	SeatRestricted: {"seat_restricted", "a selected seat is not offered to you; no seats were taken"},
 	SeatSold:       {"seat_sold", "a selected seat is sold; no seats were taken"},
 	SeatInPayment: {

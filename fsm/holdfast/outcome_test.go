@@ -56,6 +56,7 @@ const pinnedOutcomes = `
 78 queue_proof_invalid
 79 queue_entry_used
 80 turn_pending
+37 turn_deferred
 81 turn_missed
 74 queue_paused
 82 sessions_full
@@ -107,6 +108,11 @@ const pinnedOutcomes = `
 97 payment_unknown
 98 payment_in_use
 99 invoice_refused
+35 buyer_banned
+36 mailbox_has_entry
+33 mailbox_over_limit
+34 card_over_limit
+38 decisions_full
 100 order_unknown
 218 invoice_not_open
 101 order_not_paid

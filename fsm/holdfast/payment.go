@@ -240,15 +240,19 @@ const (
 	NotificationInquiry        NotificationReason = 32 // the bank asks about the payment; the tickets stay valid
 
 	// Only entrants of a ballot get the following. Effect.Hold is the id of their entry.
-	NotificationBallotOffer NotificationReason = 33 // seats are held for the entry
-	NotificationBallotLost  NotificationReason = 34 // it has no seats in the first allocation, or the ballot was abandoned
+	NotificationBallotOffer    NotificationReason = 33 // seats are held for the entry
+	NotificationBallotLost     NotificationReason = 34 // it has no seats in the first allocation, or the ballot was abandoned
+	NotificationBallotReminder NotificationReason = 35 // its seats are still held, and not paid
+
+	NotificationBanned NotificationReason = 36 // staff have cancelled the order with its group; it is being refunded
 )
 
 var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancelled", "disputed",
 	"moved", "event_cancelled", "postponed", "offered", "venue_changed", "event_changed", "address_changed",
 	"transfer_offered", "ticket_received", "passed_on", "recalled", "returned", "return_withdrawn", "date_changed",
 	"message", "invoiced", "dispute_won", "dispute_lost", "captured", "invoice_paid", "refund_granted", "refund_failed",
-	"refund_retried", "details_changed", "erased", "offer_withdrawn", "dispute_inquiry", "ballot_offer", "ballot_lost"}
+	"refund_retried", "details_changed", "erased", "offer_withdrawn", "dispute_inquiry", "ballot_offer", "ballot_lost",
+	"ballot_reminder", "banned"}
 
 func (t NotificationReason) String() string {
 	return enumName(notificationReasonNames, "notification_reason_", uint8(t))

@@ -184,6 +184,9 @@ const (
 	// MerklePathMax is the maximum number of hashes in the Merkle proof that a visitor joined the queue in a given
 	// batch. It is the height of the tree for the largest batch.
 	MerklePathMax = 12
+	// QueueNetworksMax limits the networks whose entries a queue counts. Entries of further ones have full weight.
+	QueueNetworksMax = 1 << 21
+
 	// WaitlistMax is the maximum number of entries on an event's waitlist.
 	WaitlistMax = 1 << 16
 )

@@ -4,19 +4,22 @@ import "time"
 
 // QueueSummary is the public state of a queue. Its times are by the shard's wall clock.
 type QueueSummary struct {
-	State        QueueState
-	Paused       bool
-	Message      string        // the organizer's message to waiting visitors
-	Joined       uint32        // number of visitors who have joined
-	CalledUpTo   QueuePosition // every visitor before this position has been given a turn
-	Tail         QueuePosition // the position after the last entry
-	DrawnEntries uint32        // number of visitors in the lottery; set when entry to it closes
-	Commitment   [32]byte      // public hash of the draw's secret
-	Chain        [32]byte      // hash of all joins in the lottery; set when entry to it closes
-	Seed         [32]byte      // lottery seed, the input of draw.Position; zero before the draw
-	FrozenAt     time.Time     // when entry to the lottery closed; zero before
-	DrawnAt      time.Time     // zero before the draw
-	BeaconRound  uint64        // round of the randomness beacon used for the draw, or 0
+	State           QueueState
+	Paused          bool
+	Message         string        // the organizer's message to waiting visitors
+	Joined          uint32        // number of visitors who have joined
+	CalledUpTo      QueuePosition // every visitor before this position has been given a turn
+	Tail            QueuePosition // the position after the last entry
+	DrawnEntries    uint32        // number of visitors in the lottery; set when entry to it closes
+	DeferredEntries uint32        // part of DrawnEntries: those beyond their network's weight, which come last in the draw
+	// Crowded has the first byte, in hex, of each network that has such entries: see MayBeCrowded.
+	Crowded     string    `cbor:",omitzero"`
+	Commitment  [32]byte  // public hash of the draw's secret
+	Chain       [32]byte  // hash of all joins in the lottery; set when entry to it closes
+	Seed        [32]byte  // lottery seed, the input of draw.Position; zero before the draw
+	FrozenAt    time.Time // when entry to the lottery closed; zero before
+	DrawnAt     time.Time // zero before the draw
+	BeaconRound uint64    // round of the randomness beacon used for the draw, or 0
 
 	Sessions   uint32    // number of visitors who are shopping (have a session)
 	Browsing   uint32    // number of shopping visitors who hold no seats yet
@@ -89,4 +92,15 @@ type Visitor struct {
 	Waitlisted                              bool
 	WaitlistRank                            uint32      // number of waitlist entries ahead
 	LogPosition                             LogPosition `cbor:"-"`
+}
+
+// MayBeCrowded reports whether a network's first byte is in a QueueSummary.Crowded. If not, draw.Position gives the positions
+// of its entries. Otherwise the shard knows them. Unlike a list of the networks, this has at most 512 characters.
+func MayBeCrowded(crowded string, network Trait) bool {
+	for i := 0; i+2 <= len(crowded) && !network.IsZero(); i += 2 {
+		if crowded[i:i+2] == network.String()[:2] {
+			return true
+		}
+	}
+	return false
 }

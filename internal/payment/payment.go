@@ -148,8 +148,10 @@ type Payment struct {
 	Disputed      bool               // it has or had a dispute
 	Disputes      []holdfast.Dispute // oldest first; only Fetch reads them
 	Methods       []string           // what it can be paid with
-	Purchase      string             // the bytes of Operation.Purchase of the capture; empty if there are none
-	ClientSecret  Secret             // lets a browser pay this payment, and nothing else
+	// Fingerprint is the same for all payments of one card or account at one provider. It is empty if the method has none.
+	Fingerprint  string
+	Purchase     string // the bytes of Operation.Purchase of the capture; empty if there are none
+	ClientSecret Secret // lets a browser pay this payment, and nothing else
 }
 
 // Failure says why the card issuer or bank refused a payment, as reported by the provider.

@@ -46,7 +46,7 @@ import (
 func Command(out *console.Console) *cobra.Command {
 	c := &cobra.Command{Use: "bench", Short: "Measure the performance of this machine"}
 	c.AddCommand(claimsCommand(out), checkoutCommand(out), doorCommand(out), demo.MinuteCommand(out),
-		ballotCommand(out), yearCommand(out), worstCommand(out), plainRaftMemberCommand())
+		ballotCommand(out), botsCommand(out), yearCommand(out), worstCommand(out), plainRaftMemberCommand())
 	return c
 }
 

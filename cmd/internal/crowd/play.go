@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/cmd/internal/bots"
 	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
@@ -37,6 +38,8 @@ func (crowd *Crowd) Play(ctx context.Context, site rehearsal.Site, show func(reh
 	p.await(ctx, rehearsal.Prequeue)
 	var strain strainMeter
 	background.Go(func() { strain.run(following) })
+	stopScript := p.startScript(ctx)
+	defer stopScript()
 	crowd.arrive(ctx, early, plan.Prequeue)
 	p.stage.Store(uint32(rehearsal.EarlyArrived))
 	p.await(ctx, rehearsal.Selling)
@@ -48,9 +51,10 @@ func (crowd *Crowd) Play(ctx context.Context, site rehearsal.Site, show func(reh
 		return context.Cause(ctx)
 	}
 
+	attack := stopScript()
 	stopFollowing()
 	background.Wait()
-	return p.deliver(ctx, strain.verdict())
+	return p.deliver(ctx, strain.verdict(), attack)
 }
 
 // player is the state of Play.
@@ -60,6 +64,29 @@ type player struct {
 	stop  context.CancelCauseFunc
 	stage atomic.Uint32 // a rehearsal.Stage
 }
+
+// startScript lets the plan's attacker loose, on the first machine. stop returns what it got, or nil if there is none.
+func (p *player) startScript(ctx context.Context) (stop func() *organizer.AttackResults) {
+	attacker, isKnown := bots.AttackerNamed(p.brief.Plan.Attacker)
+	if !isKnown || p.brief.Machine > 0 {
+		return func() *organizer.AttackResults { return nil }
+	}
+	sale := &bots.Sale{Frontends: p.cfg.Frontends, Provider: p.cfg.Provider, HTTP: p.http, Spec: &p.event.Spec, Speed: scriptSpeed}
+	script := bots.NewScript(sale, attacker, min(p.brief.Plan.Visitors, attacker.Entries))
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() { sale.Watch(ctx) })
+	running.Go(func() { script.Run(ctx) })
+	return sync.OnceValue(func() *organizer.AttackResults {
+		cancel()
+		running.Wait()
+		p.updateRecord(func(r *Record) { r.Unconfirmed = append(r.Unconfirmed, script.PaidHolds()...) })
+		return new(script.Results())
+	})
+}
+
+// scriptSpeed is about how much shorter the times of a rehearsal are than the default ones.
+const scriptSpeed = 50
 
 // ask tells the site how far this machine is. It stops the crowd if the site does not answer.
 func (p *player) ask(ctx context.Context) (_ rehearsal.Progress, ok bool) {
@@ -94,7 +121,7 @@ func (p *player) follow(ctx context.Context, show func(rehearsal.Progress)) {
 	}
 }
 
-func (p *player) deliver(ctx context.Context, strain string) error {
+func (p *player) deliver(ctx context.Context, strain string, attack *organizer.AttackResults) error {
 	record := p.Record()
 	results := organizer.CrowdResults{
 		TurnedAway:  record.JoinsRefused(),
@@ -105,6 +132,7 @@ func (p *player) deliver(ctx context.Context, strain string) error {
 		Polls:       p.Live.Polls.Load(),
 		PollsCached: p.Live.PollsCached.Load(),
 		Strain:      strain,
+		Attack:      attack,
 	}
 	results.Answered, results.Dropped = record.Answered()
 	if p.outOfConnections.Load() {

@@ -23,6 +23,7 @@ type waiter struct {
 	buyerNumber            int
 	random                 rand.PCG
 	key                    holdfast.QueueKey
+	network                holdfast.Trait
 	queueNumber            holdfast.QueueNumber
 	position               holdfast.QueuePosition
 	hasPosition            bool
@@ -92,6 +93,8 @@ func (b *buyer) recordEntry(entry visitor.QueueEntry, due time.Time) {
 	// The error is ignored, because the checks after the sale would detect an invalid key.
 	key, _ := hex.DecodeString(entry.Key)
 	copy(b.key[:], key)
+	network, _ := hex.DecodeString(entry.Network)
+	copy(b.network[:], network)
 	b.queueNumber = holdfast.QueueNumber(entry.Number)
 	b.joined = true
 	b.joinedAt = time.Since(epoch)
@@ -219,7 +222,10 @@ func (b *buyer) readDocument(ctx context.Context) (queue.Outlook, error) {
 		return queue.Outlook{}, err
 	}
 	if !b.hasPosition {
-		b.position, b.hasPosition = d.Position(b.queueNumber, b.key)
+		b.position, b.hasPosition = d.Position(b.queueNumber, b.key, b.network)
+	}
+	if !b.hasPosition && d.Seed != "" {
+		return b.askFrontend(ctx)
 	}
 	o := d.Outlook(b.position)
 	if now := newScreen(d.Screen, d.SaleState, d.Paused, d.Leaderless); now != b.screen && !o.TurnHasCome {
@@ -242,6 +248,10 @@ func (b *buyer) askFrontend(ctx context.Context) (queue.Outlook, error) {
 	})
 	if err != nil {
 		return queue.Outlook{}, err
+	}
+	if entry.Position != nil {
+		b.position = holdfast.QueuePosition(*entry.Position)
+		b.hasPosition = true
 	}
 	b.admitted = b.admitted || !visitor.IsWaiting(entry.State)
 	if entry.State == holdfast.EntryAdmitted.String() && b.wishes() && b.sendWish(ctx) {

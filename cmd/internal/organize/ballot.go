@@ -42,6 +42,9 @@ func drawBallot(w io.Writer, b organizer.Ballot) {
 		console.Row(w, "offers", b.Offers)
 		console.Row(w, "waiting", b.Waiting)
 	}
+	if b.RemindedAt != nil {
+		console.Row(w, "last reminder", formatTime(*b.RemindedAt))
+	}
 }
 
 func drawDemand(w io.Writer, d organizer.BallotDemand) {

@@ -114,7 +114,14 @@ func ballotWarnings(r *ballot.Report) (warnings []string) {
 	case ballot.BeaconChain:
 		warnings = append(warnings, "no public beacon: the holder of the chain's key can know the order in advance")
 	}
+	if r.AbandonedBefore > 0 {
+		warnings = append(warnings, fmt.Sprintf("earlier ballots of this show that were abandoned after their seal: %d", r.AbandonedBefore))
+	}
 	switch {
+	case !r.AbandonedAt.IsZero() && r.Beacon != ballot.BeaconNone && r.AbandonedAt.Before(r.RoundAt):
+		warnings = append(warnings, "the ballot was abandoned, before anyone could know its result")
+	case !r.AbandonedAt.IsZero():
+		warnings = append(warnings, "the ballot was abandoned at a time when the organizer may have known its result")
 	case !r.Drawn:
 		warnings = append(warnings, "no seats were checked: note the digest, and verify the full record with --digest")
 	case !r.DigestChecked:
@@ -135,6 +142,12 @@ func printBallotVerdict(w io.Writer, o ballotVerdict) {
 	}
 	console.Row(w, "ballot", untrusted(o.Show)+", "+untrusted(o.Phase))
 	console.Row(w, "entries", fmt.Sprintf("%d, of which %d excluded", o.Entries, o.Excluded))
+	if o.Banned > 0 {
+		console.Row(w, "", fmt.Sprintf("%d of them by the organizer", o.Banned))
+	}
+	if o.Crowded > 0 {
+		console.Row(w, "crowded networks", fmt.Sprintf("%d, with %d entries deferred", o.Crowded, o.Deferred))
+	}
 	if o.Drawn {
 		console.Row(w, "winners", fmt.Sprintf("%d with %d seats", o.Winners, o.Seats))
 	}
@@ -160,6 +173,8 @@ func printBallotVerdict(w io.Writer, o ballotVerdict) {
 func printBallotResult(w io.Writer, r ballot.Result) {
 	text := fmt.Sprintf("%s is on line %d, unchanged", r.Entry, r.Line)
 	switch {
+	case r.Banned:
+		text += ", but the organizer has excluded it"
 	case r.Excluded:
 		text += ", but is excluded: the entrant had another hold or too many tickets"
 	case len(r.Seats) > 0:

@@ -306,7 +306,9 @@ func (c *command) do(row *organizer.Row, in, out any) error {
 		return caller.Do(c.Context(), row, in, out)
 	}
 	fields := fieldsOf(in)
-	fieldNamed(fields, limitName).value.SetInt(pageItemsMax)
+	if limit := fieldNamed(fields, limitName); limit != nil {
+		limit.value.SetInt(pageItemsMax)
+	}
 	items := itemsOf(reflect.ValueOf(out).Elem())
 	err = caller.Do(c.Context(), row, in, out)
 	for err == nil && all.Page().HasMore {

@@ -20,7 +20,7 @@ import (
 var groups = map[string]string{
 	"api-key": "Manage the keys with which an organization's programs sign in",
 	"audit":   "Show who changed an event, its sale, its queue and its orders",
-	"ballot":  "Follow a ballot and its demand, and download and verify its record",
+	"ballot":  "Follow a ballot, its demand and its winners, and download and verify its record",
 	"checkin": "Check tickets in and out, and see who is in",
 	"code": `Create, import, list, revoke and export access codes
 Buyers need one in a phase of the sale whose audience is codes, and for the seats of an allocation that is not on sale.
@@ -37,6 +37,7 @@ ORDER is an order's id, or its short code such as K7M3QXA.`,
 	"queue":        "Manage the queue of an event",
 	"rehearsal":    "List and stop the rehearsals that \"holdfast rehearse\" has started, and get their reports",
 	"report":       "Print the reports of an event, or the ledger of all, as CSV, XLSX or JSON",
+	"review":       "Find touts among the buyers of a show, exclude them, and cancel their orders",
 	"translation":  "Translate an organization's own texts",
 	"user":         "Manage the people who work for an organization",
 	"webhook":      "Manage the addresses that are told of an organization's orders",

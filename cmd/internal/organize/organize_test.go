@@ -99,6 +99,28 @@ func TestCommandsByHandCallTheirOperationsAndNothingElse(t *testing.T) {
 	}
 }
 
+func TestEveryListCanBeRead(t *testing.T) {
+	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"items": []}`) }))
+	defer site.Close()
+	t.Setenv(cli.SiteEnv, site.URL)
+	t.Setenv(cli.APIKeyEnv, apikey.New("acme", "test"))
+	root, a := newRoot(io.Discard)
+	root.SetContext(t.Context())
+	for _, row := range organizer.All() {
+		in := reflect.New(row.Request)
+		out, isList := reflect.New(row.Response).Interface().(page)
+		if !isList {
+			continue
+		}
+		if in.Elem().Kind() == reflect.Struct && in.Elem().FieldByName("Event").IsValid() {
+			in.Elem().FieldByName("Event").SetString("gala")
+		}
+		if err := (&command{Command: root, app: a}).do(row, in.Interface(), out); err != nil {
+			t.Errorf("%s: %v", row.Name, err)
+		}
+	}
+}
+
 type lendRequest struct {
 	organizer.EventAction
 	Things   []string          `json:"things" cli:"thing"`

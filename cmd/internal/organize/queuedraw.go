@@ -23,8 +23,8 @@ import (
 func init() { screen(drawVerdict) }
 
 // recordFileBytesMax limits the size of the file that "queue verify-draw" reads. The file lists the batches in which
-// visitors joined the queue, so the limit allows 256 bytes per batch, plus 1 MiB.
-const recordFileBytesMax = holdfast.JoinBatchesMax*256 + 1<<20
+// visitors joined the queue, and its crowded networks, so the limit allows 256 bytes per batch, plus 64 MiB.
+const recordFileBytesMax = holdfast.JoinBatchesMax*256 + 64<<20
 
 func queueVerifyDraw(a *cli.App) *command {
 	c := newCommand(a, &cobra.Command{
@@ -99,6 +99,8 @@ type verdict struct {
 	Valid        bool   `json:"valid"`
 	Error        string `json:"error,omitempty"`
 	DrawnEntries uint32 `json:"drawn_entries"`
+	Deferred     uint32 `json:"deferred_entries,omitempty"` // beyond the weights of their networks
+	Banned       uint32 `json:"banned_entries,omitempty"`   // those of them that staff have excluded
 	Batches      int    `json:"headers"`
 	Commitment   string `json:"commitment"`
 	Chain        string `json:"chain"`
@@ -111,6 +113,8 @@ func verify(r *draw.Record) verdict {
 	out := verdict{
 		Event:        r.Event.String(),
 		DrawnEntries: r.Participants,
+		Deferred:     r.Weights.Deferred(),
+		Banned:       r.Weights.Banned(),
 		Batches:      len(r.Batches),
 		Commitment:   hex.EncodeToString(r.Commitment[:]),
 		Chain:        hex.EncodeToString(r.Chain[:]),
@@ -145,6 +149,9 @@ func drawVerdict(w io.Writer, o verdict) {
 	}
 	console.Row(w, o.Event, result)
 	console.Row(w, "took part", fmt.Sprintf("%d entries in %d join batches", o.DrawnEntries, o.Batches))
+	if o.Deferred > 0 {
+		console.Row(w, "deferred", fmt.Sprintf("%d entries of crowded networks, of which staff excluded %d", o.Deferred, o.Banned))
+	}
 	console.Row(w, "commitment", o.Commitment)
 	console.Row(w, "headers", o.Chain)
 	if o.Seed != "" {

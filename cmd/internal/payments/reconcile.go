@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/accounts"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/web/traits"
 )
 
 func (a *app) paymentsReconcile() *cobra.Command {
@@ -71,7 +72,12 @@ counted separately. Exit code 3: there are differences.`,
 // newWorker returns a worker that only compares records, and executes no effects. Close it after use.
 func newWorker(ctx context.Context, store *accounts.Store, account *accounts.Account) (*settlement.Worker, error) {
 	host, _ := os.Hostname()
+	var hasher traits.Hasher
+	if store.Vault != nil {
+		hasher = store.Vault.AccountKey
+	}
 	return settlement.New(ctx, settlement.Config{
+		Traits:     hasher,
 		Client:     store.Client,
 		Provider:   account.Provider,
 		Account:    account.ID,

@@ -77,7 +77,8 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 		return nil, err
 	}
 	f.OwnAccounts = &checkout.OwnAccounts{Store: store, Info: f.browserSettings(),
-		Worker: settlement.Config{Client: c, Name: f.Name, ReconcileEvery: f.reconcileEvery, Stats: &settlement.Stats{}}}
+		Worker: settlement.Config{Client: c, Name: f.Name, ReconcileEvery: f.reconcileEvery, Stats: &settlement.Stats{},
+			Traits: f.Persons.AccountKey}}
 	f.OwnAccounts.Info.TestMode = mode == holdfast.ModeTest
 	return f.startWorker(cmd, c, f.OwnAccounts, sender)
 }

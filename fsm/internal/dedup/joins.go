@@ -22,6 +22,7 @@ type Joins struct {
 type join struct {
 	leaf                    draw.Hash
 	code                    holdfast.AccessCode // the access code that the entry counts against; zero: none
+	network                 holdfast.Trait      // from which the visitor has joined first
 	queueNumber             holdfast.QueueNumber
 	indexInBatch, batchSize uint16
 }
@@ -43,8 +44,8 @@ func (j *Joins) Missing(leaves []draw.Hash) (missing []draw.Hash) {
 }
 
 // Add stores visitors who have joined the queue, each identified by a hash (a Merkle leaf). They get consecutive queue
-// numbers, starting at the argument first. Pass only leaves that the method Missing has returned.
-func (j *Joins) Add(first holdfast.QueueNumber, leaves []draw.Hash) {
+// numbers, starting at the argument first. Pass only leaves that the method Missing has returned, and the network of each.
+func (j *Joins) Add(first holdfast.QueueNumber, leaves []draw.Hash, networks []holdfast.Trait) {
 	if j.slotByLeaf == nil && len(leaves) > 0 {
 		j.slotByLeaf = map[draw.Hash]uint32{}
 	}
@@ -54,6 +55,7 @@ func (j *Joins) Add(first holdfast.QueueNumber, leaves []draw.Hash) {
 		*j.visitors.Edit(slot) = join{
 			leaf,
 			holdfast.AccessCode{},
+			networks[i],
 			first + holdfast.QueueNumber(i),
 			uint16(i),
 			uint16(len(leaves)),
@@ -93,6 +95,9 @@ func (j *Joins) CountWithCode(code holdfast.AccessCode) uint32 { return j.countB
 
 // CodeAt returns the access code of the i-th visitor of the table, or zero.
 func (j *Joins) CodeAt(i uint32) holdfast.AccessCode { return j.visitors.At(i).code }
+
+// NetworkAt returns the network of the i-th visitor of the table, or zero.
+func (j *Joins) NetworkAt(i uint32) holdfast.Trait { return j.visitors.At(i).network }
 
 // Batch returns the hashes (leaves) of the visitors who joined together in one batch. The argument is the queue number
 // of the batch's first visitor. The result is nil if that batch is not stored.
@@ -135,11 +140,12 @@ func (j *Joins) Entries(leaves []draw.Hash, refusal func(i int) holdfast.Outcome
 		entries[i] = command.JoinedEntry{
 			QueueNumber: v.queueNumber,
 			Index:       v.indexInBatch,
+			Network:     v.network,
 			Path:        trees[first].Path(int(v.indexInBatch)),
 		}
 	}
 	return entries
 }
 
-// Freeze returns a read-only copy for a snapshot. Only Len, Batch and CodeAt may be called on it.
+// Freeze returns a read-only copy for a snapshot. Only Len, Batch, CodeAt and NetworkAt may be called on it.
 func (j *Joins) Freeze(pin *container.Pin) Joins { return Joins{visitors: j.visitors.Freeze(pin)} }

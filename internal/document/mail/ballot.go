@@ -28,8 +28,8 @@ func (r *Receipts) readBallotResult(ctx context.Context, n ordersummary.Notifica
 	entry := status.Entry
 	switch {
 	case err != nil || entry == nil:
-	case n.Reason == holdfast.NotificationBallotOffer && entry.Offer.IsZero(): // it was taken back
-	case n.Reason == holdfast.NotificationBallotOffer:
+	case n.Reason != holdfast.NotificationBallotLost && entry.Offer.IsZero(): // it was taken back
+	case n.Reason != holdfast.NotificationBallotLost:
 		data, err = r.readOffer(ctx, holdfast.EventRef{ID: entry.Date.ID, Shard: n.Event.Shard}, entry.Offer)
 	case entry.State == holdfast.BallotWaiting,
 		entry.State == holdfast.BallotEntered && status.Ballot.State == holdfast.BallotAbandoned:
@@ -53,7 +53,7 @@ func (v *messageView) addBallotOffer(data *messageData) {
 	v.Paragraphs = append(v.Paragraphs, news,
 		tr.Text("We keep these tickets for you until {time}. If you have not paid by then, they go to the next entry.", "time", until))
 	v.Order = ""
-	v.Footnote = tr.Text(ballotFootnote) + " " + tr.Text("Anyone with the link above can buy the tickets, so please do not share it.")
+	v.Footnote = tr.Text(ballotFootnote) + " " + tr.Text("Only you can buy these tickets, so the link may ask you to confirm this address.")
 }
 
 // ballotLost returns the mail to an entrant without seats. It names no date, since the entry may have been for several.

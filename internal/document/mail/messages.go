@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -197,6 +198,18 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 		subject:  locale.Message("Tickets for {title} are available for you"),
 		linkText: locale.Message("Buy these seats"),
 	},
+	holdfast.NotificationBanned: {
+		subject:  locale.Message("Your order for {title} was cancelled"),
+		linkText: locale.Message("View my order"),
+		paragraphs: []string{
+			locale.Message("The organizer has cancelled your order, because it appears to break the rules of the sale, " +
+				"such as the limit per person. If that is a mistake, you can appeal:"),
+		},
+	},
+	holdfast.NotificationBallotReminder: {
+		subject:  locale.Message("Reminder: your tickets for {title} are not paid yet"),
+		linkText: locale.Message("Buy these seats"),
+	},
 	holdfast.NotificationBallotOffer: {
 		subject:  locale.Message("You can buy tickets for {title}"),
 		linkText: locale.Message("Buy these seats"),
@@ -274,6 +287,10 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 	v.addWords(data.words)
 	if isCancellation || slices.Contains(reasonsWithTickets, reason) {
 		v.addReservations(data)
+	}
+	if atMs := data.Spec.CodesWithheldUntilMs(time.Now().UnixMilli()); atMs != 0 && slices.Contains(reasonsWithTickets, reason) {
+		v.Paragraphs = append(v.Paragraphs, tr.Text("The codes for entry appear on {time}. Open the link below then.",
+			"time", eventinfo.Date(atMs, data.Spec, tr)))
 	}
 	visit := eventinfo.OnDays(data.Spec, v.days)
 	v.When = eventinfo.When(visit, tr)
@@ -411,7 +428,11 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 		v.Order = ""
 		v.Footnote = tr.Text(
 			"You receive this email because this address was on the waitlist. If you do not buy, we delete it.")
-	case holdfast.NotificationBallotOffer:
+	case holdfast.NotificationBanned:
+		if data.Total.AmountMinor > 0 || data.PaidBy != nil {
+			add(tr.Text("You get back what you paid for the cancelled tickets, including fees."))
+		}
+	case holdfast.NotificationBallotOffer, holdfast.NotificationBallotReminder:
 		v.addBallotOffer(data)
 	case holdfast.NotificationPostponed:
 		add(tr.Text("It takes place on {new} instead of {old}.", "new", eventinfo.When(data.Spec, tr), "old",

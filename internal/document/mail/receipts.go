@@ -144,7 +144,7 @@ var reasonsWithTickets = []holdfast.NotificationReason{
 // reasonsWithInvoice are the mails that have an order's invoice with its credit notes, because what is owed has changed.
 var reasonsWithInvoice = []holdfast.NotificationReason{
 	holdfast.NotificationPaid, holdfast.NotificationInvoiced, holdfast.NotificationRefunded,
-	holdfast.NotificationCancelled, holdfast.NotificationEventCancelled,
+	holdfast.NotificationCancelled, holdfast.NotificationEventCancelled, holdfast.NotificationBanned,
 }
 
 // attachTickets adds a holder's valid tickets to a message, if there are any.
@@ -154,6 +154,7 @@ func (r *Receipts) attachTickets(ctx context.Context, message *Message, event ho
 		return nil
 	}
 	holder.Translate = func(choice string) string { return data.brand.Text(l, choice) }
+	holder.Now = time.Now()
 	set := ticket.For(data.Summary, holder, ticket.Codes(r.cfg.Signer, data.Summary))
 	if len(set.Usable()) == 0 {
 		return nil
@@ -185,7 +186,7 @@ func (r *Receipts) readMessageData(ctx context.Context, notification ordersummar
 	switch notification.Reason {
 	case holdfast.NotificationOffered:
 		return r.readOffer(ctx, notification.Event, notification.Order.Hold())
-	case holdfast.NotificationBallotOffer, holdfast.NotificationBallotLost:
+	case holdfast.NotificationBallotOffer, holdfast.NotificationBallotReminder, holdfast.NotificationBallotLost:
 		return r.readBallotResult(ctx, notification)
 	}
 	data, err := r.cfg.Orders.Summary(ctx, notification.Event, notification.Order)

@@ -62,11 +62,11 @@ func ParsePaper(name string) (Paper, error) {
 	return paper, nil
 }
 
-// PDF returns a file with one page for each usable ticket, or ErrNoneValid. The same tickets give the same bytes.
+// PDF returns a file with one page for each usable ticket, or Set.ErrUnusable. The same tickets give the same bytes.
 func (p *Printer) PDF(set Set, paper Paper, l *locale.Locale) ([]byte, error) {
 	tickets := set.Usable()
 	if len(tickets) == 0 {
-		return nil, ErrNoneValid
+		return nil, set.ErrUnusable()
 	}
 	s := sheet{Set: set, l: l}
 	draw := s.drawStock

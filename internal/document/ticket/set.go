@@ -3,8 +3,10 @@ package ticket
 import (
 	"cmp"
 	"crypto/sha256"
+	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -13,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -24,6 +27,9 @@ type Holder struct {
 	Only holdfast.TicketNumber
 	// Translate returns a choice of a question in the holder's language. nil leaves it as it is.
 	Translate func(choice string) string
+	// Now decides whether the event still withholds the codes. It does not withhold them from staff.
+	Now     time.Time
+	IsStaff bool
 }
 
 // Set is what one holder sees of an order. Pages, PDFs, wallet passes and mails show nothing else.
@@ -32,6 +38,8 @@ type Set struct {
 	Order   holdfast.OrderID
 	Code    holdfast.OrderCode
 	Tickets []Printable // in the order of their seats
+	// CodesAtMs is when the holder gets the codes that are withheld, in Unix milliseconds; 0 if none is.
+	CodesAtMs int64
 
 	// For leaves these empty, which gives the default look without a picture.
 	Brand   *brand.Brand
@@ -53,8 +61,9 @@ type Printable struct {
 	Price    holdfast.Money // zero, without a currency, for a friend, and if the ticket came from another date
 	// The ticket is number Position of Count. Extras are counted apart, and a refund changes neither number.
 	Position, Count int
-	// Exactly one of these is set. Reason says in English why the ticket cannot be used: see locale.Locale.Text.
+	// Exactly one of these three is set. Reason says in English why the ticket cannot be used: see locale.Locale.Text.
 	Code, Reason string
+	IsWithheld   bool // it is valid, and gets its code at Set.CodesAtMs
 }
 
 // reasons say why a ticket is not valid.
@@ -89,6 +98,11 @@ func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 			p.Reason = cmp.Or(p.Reason, locale.Message("passed on"))
 			p.Holder = ""
 			p.Answers = nil
+		}
+		if atMs := order.Spec.CodesWithheldUntilMs(holder.Now.UnixMilli()); atMs != 0 && p.Code != "" && !holder.IsStaff {
+			p.Code = ""
+			p.IsWithheld = true
+			set.CodesAtMs = atMs
 		}
 		set.Tickets = append(set.Tickets, p)
 	}
@@ -130,6 +144,17 @@ func answers(questions []eventspec.Question, holder Holder, seat holdfast.SeatIn
 func (s Set) Usable() []Printable {
 	return slices.DeleteFunc(slices.Clone(s.Tickets), func(t Printable) bool { return t.Code == "" })
 }
+
+// ErrUnusable returns why the set has no code for a ticket.
+func (s Set) ErrUnusable() error {
+	if s.CodesAtMs != 0 {
+		return errWithheld
+	}
+	return ErrNoneValid
+}
+
+var errWithheld = apierror.New(http.StatusConflict, "codes_withheld",
+	"the tickets are valid, and get their codes shortly before the event; their page says when")
 
 // Fingerprint identifies the codes of the usable tickets, and does not reveal them. It is the same in every language.
 func (s Set) Fingerprint() [16]byte {

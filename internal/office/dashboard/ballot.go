@@ -4,6 +4,8 @@ package dashboard
 
 import (
 	"cmp"
+	"net/url"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -68,4 +70,43 @@ func (d *Dashboard) ballotPage(req *request) error {
 			{By: "Price", First: "Dearest accepted", Rows: demand.Prices},
 		},
 	})
+}
+
+// MayReview reports whether the signed-in user may see who is behind entries and orders.
+func (req *request) MayReview() bool { return req.hasRole(organizer.Reviewers) }
+
+type entrantsPage struct {
+	organizer.EntrantList
+	Phase  string
+	Search string // the address that was looked for; empty for the list of winners
+}
+
+// entrantsPage lists the winners. A search uses POST, to keep the address out of the URL.
+func (d *Dashboard) entrantsPage(req *request) (err error) {
+	if req.BallotPhases() == nil {
+		return d.ballotPage(req)
+	}
+	page := entrantsPage{Phase: req.FormValue("phase"), Search: strings.TrimSpace(req.PostFormValue("mail"))}
+	ballot := organizer.BallotRequest{EventRef: req.eventRef(), Phase: page.Phase}
+	if page.Search != "" {
+		search := organizer.EntrantSearch{BallotRequest: ballot, Mail: page.Search}
+		page.EntrantList, err = organizer.FindEntrant.Call(req.Context(), req.caller(), search)
+	} else {
+		winners := organizer.WinnersRequest{BallotRequest: ballot, Cursor: req.FormValue("cursor")}
+		page.EntrantList, err = organizer.ListWinners.Call(req.Context(), req.caller(), winners)
+	}
+	if err != nil && page.Search != "" {
+		return req.redirectWithError("/ballot/entrants?phase="+url.QueryEscape(page.Phase), err)
+	}
+	if err != nil {
+		return err
+	}
+	return req.render("entrants", page)
+}
+
+func (d *Dashboard) remindWinners(req *request) error {
+	if err := call(req, organizer.RemindWinners, req.eventRef()); err != nil {
+		return req.redirectWithError("/ballot", err)
+	}
+	return req.redirectWithSuccess("/ballot", "Those who have not paid get a reminder, unless they got one in the last 6 hours.")
 }

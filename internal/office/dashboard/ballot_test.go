@@ -165,8 +165,7 @@ func TestADrawThatWaitsIsShown(t *testing.T) {
 	owner.get(gala+"/ballot").want(200, "of the beacon").lacks("not drawn")
 
 	owner.post("/dashboard/events/encore/pause").want(200)
-	owner.get(gala+"/ballot").want(200, "The ballot is not drawn", "the sale of encore is paused")
-	owner.post("/dashboard/events/encore/resume").want(200)
+	owner.get(gala+"/ballot").want(200, "of the beacon").lacks("not drawn") // a pause does not hold up the draw
 
 	s.setTime(s.closes.Add(12 * time.Minute))
 	for _, path := range []string{gala + "/ballot", gala, "/dashboard/api/events/gala/overview"} {

@@ -87,6 +87,12 @@ var allowed = map[string]string{
 	"POST /orders/{order}/refund":         "owner box-office support",
 	"POST /orders/{order}/refund/preview": "owner box-office support",
 	"POST /orders/{order}/failed-refund":  "owner support",
+	"GET /ballot/entrants":                "owner support",
+	"POST /ballot/entrants":               "owner support",
+	"POST /ballot/remind":                 "owner support",
+	"GET /review":                         "owner support",
+	"GET /review/{group}":                 "owner support",
+	"POST /review/{group}":                "owner",
 	"GET /write":                          readOrders,
 	"GET /rehearsals":                     readFigures,
 	"POST /rehearsals/stop":               "owner",
@@ -128,12 +134,13 @@ func TestEveryRoleTriesEveryRoute(t *testing.T) {
 	}
 	s := newSite(t)
 	s.as(holdfast.RoleOwner).form(gala+"/edit/details").attach("picture", "a.png", pngOf(4, 3)).send().confirm()
-	values := strings.NewReplacer("{step}", "prices", "{file}", "tickets.csv", "{order}", s.sell(0, 1).String())
+	values := strings.NewReplacer("{step}", "prices", "{file}", "tickets.csv", "{group}", "card-0123456789abcdef",
+		"{order}", s.sell(0, 1).String())
 	s.startRehearsal("rh_1")
 	try := func(b *browser, route string) page {
 		method, path, _ := strings.Cut(values.Replace(route), " ")
 		if method == http.MethodPost {
-			return b.post(gala+path, "rehearsal", "rh_1")
+			return b.post(gala+path, "rehearsal", "rh_1", "decision", "allowed")
 		}
 		return b.get(gala + path)
 	}

@@ -49,6 +49,10 @@ func (d *Dashboard) figuresOf(req *request) (*figures, error) {
 		if err == nil && req.BallotPhases() != nil {
 			ballot, err = organizer.GetBallot.Call(ctx, req.caller(), organizer.BallotRequest{EventRef: req.eventRef()})
 		}
+		var suspicion []organizer.Alert
+		if err == nil && report.IsWorthReviewing(&req.Event.Spec) {
+			suspicion, err = pagedata.Suspicion.Call(ctx, req.caller(), req.eventRef())
+		}
 		if err != nil && d.Explain(err).Status < http.StatusInternalServerError {
 			return figuresRead{}, 0, err // it concerns only this viewer
 		}
@@ -58,6 +62,9 @@ func (d *Dashboard) figuresOf(req *request) (*figures, error) {
 		}
 		var read figuresRead
 		err = req.draw(&s.Event.Spec, func() { read.figures = newFigures(&s) })
+		if err == nil {
+			read.figures.Alerts = append(read.figures.Alerts, suspicion...)
+		}
 		if err == nil && ballot.Phase != "" {
 			report.AddBallot(read.figures.Overview, ballot)
 		}
@@ -77,6 +84,7 @@ type overview struct {
 	*figures
 	Stream       string // URL of the stream of updates
 	OrdersPath   string // base of order links; empty if the viewer may not read orders
+	ReviewPath   string // empty if the viewer may not review groups
 	BallotPath   string // empty if the viewer has only a read-only link
 	Staff, Money bool   // whether to show alerts (Staff) and amounts of money (Money)
 }
@@ -89,6 +97,9 @@ func (req *request) staffOverview() overview {
 	page := overview{Staff: true, Money: true, BallotPath: req.Base() + "/ballot"}
 	if req.hasRole(orderReaders) {
 		page.OrdersPath = req.Base() + "/orders"
+	}
+	if req.hasRole(organizer.Reviewers) {
+		page.ReviewPath = req.Base() + "/review"
 	}
 	return page
 }

@@ -3,10 +3,12 @@ package dashboard
 import (
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/accounts"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
@@ -69,6 +71,9 @@ func (d *Dashboard) changePayments(req *request, page *paymentsPage) (string, er
 			page.Selftest = &result
 		}
 		return "", err
+	case "confirm":
+		return "The account stays in use.",
+			call(req, organizer.ConfirmPaymentAccount, organizer.PaymentAccountRef{Account: value("account")})
 	case "disconnect":
 		return "The keys are deleted.",
 			call(req, organizer.DisconnectPaymentAccount, organizer.PaymentAccountRef{Account: value("account")})
@@ -93,4 +98,20 @@ func (req *request) AccountName(a organizer.PaymentAccount) string {
 	}
 	const shown = 4
 	return "Your account at Stripe, ending in " + a.Account[max(0, len(a.Account)-shown):]
+}
+
+// UnconfirmedAccounts returns the addresses of the payment pages on which the signed-in person is asked about the account of a
+// former owner.
+func (req *request) UnconfirmedAccounts() (pages []string) {
+	for _, user := range req.users {
+		if user.Role != holdfast.RoleOwner {
+			continue
+		}
+		// After an error the page lacks the question; the checks of each event have it too.
+		list, _ := organizer.ListPaymentAccounts.Call(req.Context(), req.callerFor(user.Organization), organizer.None{})
+		if slices.ContainsFunc(list.Items, func(a organizer.PaymentAccount) bool { return a.FormerOwner != "" }) {
+			pages = append(pages, Path+"/organization/payments?organization="+url.QueryEscape(user.Organization))
+		}
+	}
+	return pages
 }

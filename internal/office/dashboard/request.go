@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
+	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -143,7 +144,7 @@ func (req *request) Base() string { return Path + "/events/" + url.PathEscape(re
 func (req *request) Tabs() []tab {
 	return slices.DeleteFunc(slices.Clone(tabs), func(t tab) bool {
 		return !req.hasRole(t.roles) || t.Path == "/dates" && !req.IsShow() ||
-			t.Path == "/ballot" && req.BallotPhases() == nil
+			t.Path == "/ballot" && req.BallotPhases() == nil || t.Path == "/review" && !report.IsWorthReviewing(&req.Event.Spec)
 	})
 }
 

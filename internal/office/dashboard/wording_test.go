@@ -56,6 +56,7 @@ func TestChangesAreListedInTheWordsOfTheForms(t *testing.T) {
 	b.form(hamlet+"/edit/phases").send("phases[Friends].audience", "").lists(
 		"Phases › Friends › Who may buy | 2 invited mail addresses | Everyone")
 	b.form(hamlet+"/edit/phases").send("phases[Friends].remove", "on").lists(
+		"Tickets per person | – | 8", // without phases, the whole sale has a waiting room
 		"Phases › Friends |  | Removed or renamed")
 	b.form(hamlet+"/edit/details").send("venue.time_zone", "America/New_York").lists(
 		"Time zone | Europe/London | America/New York",

@@ -55,7 +55,7 @@ func Run(
 		{Check: "wheelchair spaces", Advice: checkWheelchairSpaces(&e.Spec)},
 		{Check: "days", Advice: checkDays(&e.Spec)},
 	}
-	return append(results, checkBallots(&e.Spec, now)...)
+	return slices.Concat(results, checkBallots(&e.Spec, now), checkBots(&e.Spec, now))
 }
 
 // checkDays says what the doors do with an event of several days that lists none, and what an allocation cannot keep.

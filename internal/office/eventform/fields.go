@@ -3,6 +3,7 @@ package eventform
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -323,14 +324,28 @@ func promoteFirstType(file object) {
 // typePrices begins the key of a price type's price. The id of the type's row follows; see Form.path.
 const typePrices = "prices."
 
-func hasOwnQueue(f *Form) bool { return f.stored.get("queue") != nil && f.stored.get("phases") == nil }
+func hasOwnQueue(f *Form) bool { return hasQueue(f.stored) && f.stored.get("phases") == nil }
 
-// dropUnusedQueue removes an empty block of the queue that was there only because a phase had a waiting room. It would
-// give an event without phases a waiting room that never opens.
+func hasQueue(file object) bool {
+	return file.get("queue") != nil && file.get("queue.enabled") != false
+}
+
+// dropUnusedQueue removes or disables a block of the queue that is there only for a phase's waiting room or for the challenge.
+// It would give an event without phases a waiting room that never opens.
 func dropUnusedQueue(f *Form, file object) {
 	queue, _ := file["queue"].(object)
 	implied := slices.ContainsFunc(f.stored.list("phases"), func(p object) bool { return p["waiting_room"] != nil })
-	if implied && len(queue) == 0 {
+	if queue == nil || hasQueue(f.stored) && !implied {
+		return
+	}
+	delete(queue, "enabled")
+	others := maps.Clone(queue)
+	delete(others, "challenge")
+	delete(others, "work_bits")
+	switch {
+	case len(queue) == 0:
 		delete(file, "queue")
+	case len(others) == 0:
+		queue["enabled"] = false
 	}
 }

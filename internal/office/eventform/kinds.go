@@ -78,7 +78,7 @@ func festival(starts time.Time) eventfile.Event {
 // tour has a date in each of three weeks. Its waiting room has no times yet.
 func tour(starts time.Time, rows, seats, balcony int) eventfile.Event {
 	event := theatre(rows, seats, balcony)
-	event.Queue = &eventfile.Queue{Ceiling: 500}
+	event.Queue = &eventfile.Queue{Ceiling: 500, Challenge: "work", WorkBits: 18}
 	event.Rules.SeatsPerBuyer = 6
 	for week := range templateDays {
 		event.Dates = append(event.Dates, eventfile.Date{Starts: localTime(starts.AddDate(0, 0, 7*week))})

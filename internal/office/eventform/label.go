@@ -109,6 +109,7 @@ var otherSettings = map[string]field{
 	"waitlist.offer":        {label: "Time to take an offer from the waitlist", kind: minutes},
 
 	"queue":                 {label: "Waiting room"},
+	"queue.enabled":         {label: "The event has a waiting room", kind: tick},
 	"queue.idle":            {label: "Inactive buyers lose their turn after", kind: minutes},
 	"queue.call":            {label: "Time to come when it is one's turn", kind: minutes},
 	"queue.offer":           {label: "Time to take an offer without a mail", kind: minutes},

@@ -276,7 +276,13 @@ var Phases = &Step{Path: "phases", Title: "Sale", prepare: hideDefaultBeacons, e
 				options: options("", "Not at all",
 					"link", "With a link in a mail", "oidc", "With an account", "assertion", "Through your own site"),
 			},
-			{key: "queue.challenge", label: "Against bots", kind: choice,
+			{key: "queue.unweighted", label: "Give all entries the same chance, however many share a network", kind: tick, width: 12,
+				hint: "Also in ballots. A script then wins by entering often."},
+		}},
+	{title: "Against bots",
+		intro: "The check guards waiting rooms, ballots, the waitlist and free tickets. A puzzle needs no click.",
+		fields: []field{
+			{key: "queue.challenge", label: "Check", kind: choice,
 				options: options("", "Nothing", "work", "A puzzle for the browser", "captcha", "A captcha")},
 			{
 				key:    "queue.work_bits",
@@ -350,7 +356,8 @@ var Checkout = &Step{Path: "checkout", Title: "Checkout", groups: []group{
 	{title: "Limits", fields: []field{
 		{key: "rules.seats_per_hold", label: "Tickets per order", kind: number,
 			example: strconv.Itoa(eventspec.SeatsPerHoldDefault)},
-		{key: "rules.seats_per_buyer", label: "Tickets per person", kind: number, example: "No limit"},
+		{key: "rules.seats_per_buyer", label: "Tickets per person", kind: number,
+			hint: "Counts mailboxes and cards. Empty: one order's worth with a waiting room or a ballot. Type none for no limit."},
 		{
 			key:     "rules.hold_ttl",
 			label:   "Seats are held for",
@@ -366,6 +373,8 @@ var Checkout = &Step{Path: "checkout", Title: "Checkout", groups: []group{
 		{key: "resale.enabled", label: "Buyers can return tickets for resale", kind: tick, width: 6},
 		{key: "resale.until_hours_before", label: "Returns end, in hours before the start", kind: number,
 			width: 6, example: "At the start"},
+		{key: "ticket_codes.from_hours_before", label: "Ticket codes appear, in hours before the start", kind: number,
+			width: 6, example: "At once", hint: "Late codes make resale hard."},
 	}},
 	{title: "Extras", list: "extras", refs: []string{"entrances.*.admits.*"}, add: "Add an extra",
 		intro: "Things that buyers can add to their tickets, such as parking or a programme.", fields: []field{

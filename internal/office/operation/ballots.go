@@ -2,7 +2,6 @@ package operation
 
 import (
 	"io"
-	"slices"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -42,27 +41,17 @@ func getBallot(c *Call, in *organizer.BallotRequest) (out organizer.Ballot, _ er
 	if err != nil {
 		return out, err
 	}
-	return c.describeBallot(&ballot, phase)
+	return c.describeBallot(&ballot, phase), nil
 }
 
-// describeBallot returns the JSON form of a ballot. It reads the other dates only while they can hold up the draw.
-func (c *Call) describeBallot(b *holdfast.Ballot, phase int) (organizer.Ballot, error) {
+// describeBallot returns the JSON form of a ballot.
+func (c *Call) describeBallot(b *holdfast.Ballot, phase int) organizer.Ballot {
 	out := report.NewBallot(b, &c.Event.Spec, phase)
-	if b.State != holdfast.BallotSealed {
-		return out, nil
-	}
-	dates, err := c.DataClient.Dates(c, c.Event)
-	paused := ""
-	for _, date := range dates {
-		if slices.Contains(b.Dates, date.ID) && report.Status(&date) == report.Paused {
-			paused = date.Name
-		}
-	}
-	out.Problem = report.BallotProblem(b, paused, c.now())
-	if c.Event.Suspended {
+	out.Problem = report.BallotProblem(b, c.now())
+	if c.Event.Suspended && b.State == holdfast.BallotSealed {
 		out.Problem = "The draw waits: " + holdfast.SuspendedAdvice + "."
 	}
-	return out, err
+	return out
 }
 
 func getBallotDemand(c *Call, in *organizer.BallotRequest) (out organizer.BallotDemand, _ error) {
@@ -76,8 +65,8 @@ func getBallotDemand(c *Call, in *organizer.BallotRequest) (out organizer.Ballot
 		return out, err
 	}
 	out = report.NewBallotDemand(&demand)
-	out.Ballot, err = c.describeBallot(&demand.Ballot, phase)
-	return out, err
+	out.Ballot = c.describeBallot(&demand.Ballot, phase)
+	return out, nil
 }
 
 // getBallotRecord passes on each page as it arrives, because a million entries make a file of about 100 MB.

@@ -2,6 +2,7 @@ package operation
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,4 +41,26 @@ func TestABallotOnASiteWithoutMailGetsAdvice(t *testing.T) {
 	s.equal("with mail", advised("gala"), "false")
 	s.owner.(*caller).SendsNoMail = true
 	s.equal("without mail", []bool{advised("gala"), advised("plain")}, "[true false]")
+}
+
+func TestASaleWithADrawIsProtectedUnlessItsFileSaysOtherwise(t *testing.T) {
+	s := newShop(t)
+	for i, c := range []struct{ more, limit, advice string }{
+		{"", "0", "[]"},
+		{"queue: {challenge: work, work_bits: 16}", "8", "[]"},
+		{"queue: {challenge: work, work_bits: 16}\nrules: {seats_per_hold: 4}", "4", "[]"},
+		{"queue: {challenge: work, work_bits: 16}\nrules: {seats_per_buyer: none}", "0", "[no limit per person]"},
+		{"queue: {unweighted: true}", "8", "[the same chance no challenge]"},
+		{"phases: [{name: Fans, opens: 2091-03-01 10:00, ballot: {closes: 2091-03-10 18:00}}]", "8", "[no challenge]"},
+	} {
+		name := fmt.Sprint("sale-", i)
+		file := fileOf(name)
+		file.File += "\n" + c.more + "\n"
+		do(s, organizer.CreateEvent, file)
+		s.equal(c.more+": the limit", s.spec(name).HoldRules.SeatsPerBuyer, c.limit)
+		s.mustNotChange(s.exported(name))
+		checks := fmt.Sprint(do(s, organizer.CheckEvent, organizer.EventRef{Event: name}))
+		isMissing := func(advice string) bool { return !strings.Contains(checks, advice) }
+		s.equal(c.more+": the advice", slices.DeleteFunc([]string{"no limit per person", "the same chance", "no challenge"}, isMissing), c.advice)
+	}
 }

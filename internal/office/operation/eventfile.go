@@ -230,7 +230,9 @@ func (c *Call) planFile(file eventfile.File) (p filePlan, err error) {
 	}
 	p.steps, p.version, err = eventplan.Steps(c, c.Client, p.file)
 	for i := 0; err == nil && i < len(p.steps); i++ {
-		err = c.checkIsOurs(&p.steps[i])
+		if err = c.checkIsOurs(&p.steps[i]); err == nil {
+			err = c.checkAccountIsConfirmed(&p.steps[i])
+		}
 	}
 	return p, err
 }

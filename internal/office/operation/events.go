@@ -36,7 +36,11 @@ func init() {
 		if advice := c.rehearsalAdvice(); advice != "" {
 			out.Checks = append(out.Checks, organizer.Check{Check: "rehearsal", Advice: advice})
 		}
-		return out, nil
+		doubt, err := c.accountDoubt(&c.Event.Spec)
+		if doubt != "" {
+			out.Checks = append(out.Checks, organizer.Check{Check: "former owner", Problem: doubt})
+		}
+		return out, err
 	})
 	handle(organizer.DeleteEvent, func(c *Call, _ *organizer.EventRef) (organizer.None, error) {
 		return organizer.None{}, eventplan.Delete(c, c.Client, c.Event.EventRef)

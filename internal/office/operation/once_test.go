@@ -320,6 +320,8 @@ var withoutKey = []*organizer.Row{organizer.CreateEvent.Row, organizer.PutCodes.
 	organizer.CopyShow.Row, organizer.RepeatDate.Row,
 	organizer.StopRehearsal.Row,         // see TestARehearsalStartsAndStopsOnce
 	organizer.ConnectPaymentAccount.Row, // see TestKeysOfAnAccountAreCheckedAndNeverComeBack
+	organizer.ConfirmPaymentAccount.Row, // see TestAFormerOwnersAccountTakesNoNewEvents
+	organizer.RemindWinners.Row,         // see TestStaffExcludeEntriesAndLookAfterTheWinners
 	organizer.RunPaymentSelftest.Row,    // a repeat is another test
 	organizer.Redeliver.Row}             // the receiver knows a repeat by its id
 
@@ -347,7 +349,7 @@ func TestChangesWithoutAKeyCanBeRepeated(t *testing.T) {
 	s.twice(stepOf(organizer.RevokeAPIKey, organizer.APIKeyRef{Name: "shop"}))
 	s.twice(stepOf(organizer.CreateWebhook, organizer.WebhookSettings{URL: "https://shop.example.org"}))
 
-	onlyReads := regexp.MustCompile(`/(search|export|preview|[a-z-]+-plans)$`)
+	onlyReads := regexp.MustCompile(`/(search|export|preview|[a-z-]+-plans|entrant-searches)$`)
 	for _, row := range organizer.All() {
 		hasKey := row.Request.Implements(reflect.TypeFor[organizer.KeyedRequest]())
 		if strings.HasPrefix(row.Route, "POST") && !hasKey && !onlyReads.MatchString(row.Route) &&

@@ -59,6 +59,8 @@ type Config struct {
 	SendsNoMail bool
 	// MailInvitation tells a person of an invitation. It returns why it could not, or "". It may be nil.
 	MailInvitation func(ctx context.Context, organization string, i organizer.Invitation) string
+	// MailAboutAccount asks an owner about a payment account whose maker has left. It does not wait, and may be nil.
+	MailAboutAccount func(ctx context.Context, owner holdfast.User, account organizer.PaymentAccount)
 }
 
 // Service executes operations. It is safe for concurrent use.
@@ -69,6 +71,7 @@ type Service struct {
 	providerCalls *overload.Buckets[string]    // operations of one organization that call the payment provider
 	clients       userClients
 	doorLists     cache.Cache[holdfast.EventID, []byte] // compressed
+	suspicions    cache.Cache[holdfast.EventID, []organizer.Alert]
 	scannedEvents Recent[view.Event]
 	largeEvents   eventSet // the events that need a turn: see readEvent
 }

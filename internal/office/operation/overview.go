@@ -25,6 +25,11 @@ func getOverview(c *Call, _ *organizer.EventRef) (organizer.Overview, error) {
 		return organizer.Overview{}, err
 	}
 	overview := report.NewOverview(&sales)
+	suspicion, err := c.suspicion()
+	if err != nil {
+		return organizer.Overview{}, err
+	}
+	overview.Alerts = append(overview.Alerts, suspicion...)
 	if !c.hasBallot() {
 		return *overview, nil
 	}

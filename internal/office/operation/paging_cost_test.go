@@ -33,7 +33,7 @@ func TestEveryListHasPagesOrFitsOnOne(t *testing.T) {
 	}
 	// These have items, but add something up or describe a change.
 	noLists := []reflect.Type{reflect.TypeFor[organizer.Checks](), reflect.TypeFor[organizer.CodeGroups](),
-		reflect.TypeFor[organizer.SeatChangeList](), reflect.TypeFor[organizer.Translations]()}
+		reflect.TypeFor[organizer.SeatChangeList](), reflect.TypeFor[organizer.Translations](), reflect.TypeFor[organizer.Review]()}
 	for _, row := range organizer.All() {
 		if row.Response.Kind() != reflect.Struct || slices.Contains(noLists, row.Response) {
 			continue

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/accounts"
 	"github.com/holdfast-db/holdfast/internal/payment/selftest"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
@@ -41,7 +42,8 @@ func init() {
 		return organizer.PaymentAccountList{Items: all}, err
 	})
 	handleOrganization(organizer.ConnectPaymentAccount, connectPaymentAccount)
-	handleOrganization(organizer.DisconnectPaymentAccount, disconnectPaymentAccount)
+	handleOrganization(organizer.DisconnectPaymentAccount, changeOwnAccount((*accounts.Store).Remove))
+	handleOrganization(organizer.ConfirmPaymentAccount, changeOwnAccount((*accounts.Store).Confirm))
 	handle(organizer.RunPaymentSelftest, runPaymentSelftest)
 }
 
@@ -49,7 +51,9 @@ func (c *Call) paymentAccounts() ([]organizer.PaymentAccount, error) {
 	list, err := conn.AskDirectory(c, c.Client, query.PaymentAccounts, query.PaymentAccountsRequest{Organization: c.User.Organization})
 	all := []organizer.PaymentAccount{}
 	for _, stored := range list.Own {
-		all = append(all, c.paymentAccountOf(stored.Account))
+		account := c.paymentAccountOf(stored.Account)
+		account.FormerOwner = c.authorLabel(stored.Maker)
+		all = append(all, account)
 	}
 	for _, id := range list.Usable[len(all):] {
 		all = append(all, organizer.PaymentAccount{Account: id, Source: "site"})
@@ -105,18 +109,87 @@ func connectPaymentAccount(c *Call, in *organizer.PaymentKeysRequest) (none orga
 	return c.paymentAccountOf(stored), nil
 }
 
-func disconnectPaymentAccount(c *Call, in *organizer.PaymentAccountRef) (none organizer.None, _ error) {
-	all, err := c.paymentAccounts()
+// changeOwnAccount returns the handler of an operation that changes a stored account without its keys.
+func changeOwnAccount(
+	change func(s *accounts.Store, ctx context.Context, organization, author, id string) error,
+) func(*Call, *organizer.PaymentAccountRef) (organizer.None, error) {
+	return func(c *Call, in *organizer.PaymentAccountRef) (none organizer.None, _ error) {
+		all, err := c.paymentAccounts()
+		if err != nil {
+			return none, err
+		}
+		isOwn := func(a organizer.PaymentAccount) bool { return a.Account == in.Account && a.Source != "site" }
+		if !slices.ContainsFunc(all, isOwn) {
+			return none, apierror.NotFound("payment account")
+		}
+		defer c.paymentAccountsChanged()
+		return none, change(&accounts.Store{Client: c.DataClient}, c, c.User.Organization, c.author(), in.Account)
+	}
+}
+
+// unconfirmedAccounts returns the organization's own accounts whose makers are no longer owners. It reads with the program's
+// rights, because the caller may just have given up theirs.
+func (c *Call) unconfirmedAccounts(name string) (all []organizer.PaymentAccount, _ error) {
+	if name == "" {
+		return nil, nil
+	}
+	list, err := conn.AskDirectory(c, c.DataClient, query.PaymentAccounts, query.PaymentAccountsRequest{Organization: name})
+	for _, stored := range list.Own {
+		if stored.Maker != "" {
+			all = append(all, organizer.PaymentAccount{Account: stored.Account.ID, FormerOwner: c.authorLabel(stored.Maker)})
+		}
+	}
+	return all, err
+}
+
+// accountDoubt says why an event should not be paid into its account yet, or returns "".
+func (c *Call) accountDoubt(s *eventspec.Spec) (string, error) {
+	if !s.PaymentRules.Enabled() {
+		return "", nil
+	}
+	all, err := c.unconfirmedAccounts(s.Organization)
+	if !slices.ContainsFunc(all, func(a organizer.PaymentAccount) bool { return a.Account == s.PaymentRules.Account }) {
+		return "", err
+	}
+	return "the payment account was connected by someone who is no longer an owner: under Payments, an owner must confirm that " +
+		"it is yours, or connect another", err
+}
+
+// checkAccountIsConfirmed refuses a step that would newly direct money into the account of a former owner.
+func (c *Call) checkAccountIsConfirmed(step *eventplan.Step) error {
+	if !step.IsNew() && step.Current.Spec.PaymentRules.Account == step.Next.PaymentRules.Account {
+		return nil
+	}
+	doubt, err := c.accountDoubt(&step.Next)
+	if doubt != "" {
+		return apierror.Invalid("checkout.account", "%s; nothing was changed", doubt)
+	}
+	return err
+}
+
+// changeUser changes or ends a role. If a payment account loses its maker by that, it emails the remaining owners.
+func (c *Call) changeUser(u holdfast.User) error {
+	before, err := c.unconfirmedAccounts(u.Organization)
 	if err != nil {
-		return none, err
+		return err
 	}
-	isOwn := func(a organizer.PaymentAccount) bool { return a.Account == in.Account && a.Source != "site" }
-	if !slices.ContainsFunc(all, isOwn) {
-		return none, apierror.NotFound("payment account")
+	if err := conn.Of(c.Client).SubmitToDirectory(c, &command.PutUser{User: u}); err != nil || c.MailAboutAccount == nil {
+		return err
 	}
-	store := accounts.Store{Client: c.DataClient}
-	defer c.paymentAccountsChanged()
-	return none, store.Remove(c, c.User.Organization, c.author(), in.Account)
+	// The change is made, and the dashboard asks the owners too, so errors no longer matter.
+	after, _ := c.unconfirmedAccounts(u.Organization)
+	for _, account := range after {
+		if slices.ContainsFunc(before, func(a organizer.PaymentAccount) bool { return a.Account == account.Account }) {
+			continue
+		}
+		users, _ := conn.AskDirectory(c, c.DataClient, query.Users, query.UsersRequest{Organization: u.Organization})
+		for _, owner := range users {
+			if owner.Role == holdfast.RoleOwner && organization.IsPerson(owner.Mail) {
+				c.MailAboutAccount(c, owner, account)
+			}
+		}
+	}
+	return nil
 }
 
 func runPaymentSelftest(c *Call, in *organizer.SelftestRequest) (out organizer.Selftest, err error) {

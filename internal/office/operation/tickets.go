@@ -35,7 +35,7 @@ func (c *Call) giveOutTickets(
 		return o, set, err
 	}
 	summary := ordersummary.New(o.Order, c.Event.Spec, c.Event.Layout)
-	holder := ticket.Holder{Person: o.Person}
+	holder := ticket.Holder{Person: o.Person, IsStaff: true}
 	var b *brand.Brand
 	if language != nil {
 		b, _ = c.Brands.Of(c, c.Event.Spec.Organization) // a ticket is good without translations

@@ -83,7 +83,7 @@ func putUser(c *Call, in *organizer.UserRequest) (out organizer.UserChange, _ er
 	isMember := slices.ContainsFunc(users, func(other holdfast.User) bool { return other.Mail == u.Mail })
 	isOperator := c.User.Role == holdfast.NoRole
 	if isMember || isOperator || !organization.IsPerson(u.Mail) {
-		return out, conn.Of(c.Client).SubmitToDirectory(c, &command.PutUser{User: u})
+		return out, c.changeUser(u)
 	}
 	invitation, err := invite(c, &organizer.InvitationRequest{Mail: u.Mail, Role: u.Role})
 	out.Invitation = &invitation
@@ -104,7 +104,7 @@ func addressToRemove(typed string, isStored bool) string {
 // change.
 func (c *Call) removeUser(organization, mail string) error {
 	removed := holdfast.User{Organization: organization, Mail: mail, Role: holdfast.NoRole}
-	return conn.Of(c.Client).SubmitToDirectory(c, &command.PutUser{User: removed})
+	return c.changeUser(removed)
 }
 
 // keepAnOwner refuses a change that leaves no person who can manage the organization. An operator may make it.

@@ -23,6 +23,8 @@ var (
 	Events = define[holdfast.EventFilter, EventPage]("events", organizer.AllStaff)
 	// Sales reads the figures of an event's sale.
 	Sales = define[organizer.EventRef, view.Sales]("sales", organizer.FigureReaders)
+	// Suspicion reads the overview's alerts about touts, which may be some seconds old.
+	Suspicion = unlimited(define[organizer.EventRef, []organizer.Alert]("suspicion", organizer.FigureReaders))
 	// Seats reads the state of each seat, by its index.
 	Seats = define[organizer.EventRef, []holdfast.SeatState]("seats", organizer.OrderEditors)
 	// Order reads an order with its buyer.

@@ -366,6 +366,7 @@ func addResults(sum, part *organizer.CrowdResults) {
 	sum.Checkout = higher(sum.Checkout, part.Checkout)
 	sum.Polls += part.Polls
 	sum.PollsCached += part.PollsCached
+	sum.Attack = cmp.Or(sum.Attack, part.Attack)
 	sum.Strain = cmp.Or(sum.Strain, shorten(part.Strain))
 }
 

@@ -66,7 +66,7 @@ func diagnose(r *organizer.RehearsalReport, selling []organizer.SalePoint, origi
 	if len(r.Findings) > 0 {
 		r.Cause = r.Findings[0].Cause
 	}
-	add(d.lostVisitors())
+	add(d.lostVisitors(), d.script())
 	if original != nil {
 		add(d.realWaitingRoom(original))
 	}
@@ -205,6 +205,20 @@ func (d diagnosis) lostVisitors() *organizer.RehearsalFinding {
 		Text: fmt.Sprintf("%s could not join the waiting room, and %s got no answer for half a minute.",
 			count(d.Crowd.TurnedAway), count(d.Crowd.Dropped)),
 		Advice: "Look at the limits of your proxy, such as its connections and its requests from one address, and at its log.",
+	}
+}
+
+func (d diagnosis) script() *organizer.RehearsalFinding {
+	got := d.Crowd.Attack
+	if got == nil {
+		return nil
+	}
+	return &organizer.RehearsalFinding{
+		Cause: "script",
+		Title: fmt.Sprintf("The script bought %s of %s tickets", count(got.Tickets), count(d.Sold)),
+		Text: fmt.Sprintf("It made %s entries and had %s turns. The shop voided %s of its payments.",
+			count(got.Entries), count(got.Turns), count(got.Voided)),
+		Advice: "A lower limit per person gives it less for each card. During the sale, the review page shows it.",
 	}
 }
 

@@ -41,6 +41,7 @@ type Plan struct {
 	WishPercent   int
 	LoseLeader    bool // the crowd imitates the loss of a leader
 	Seed          uint64
+	Attacker      string // one of organization.RehearsalAttackers, or ""
 }
 
 // EarlyPercent is the percentage of visitors who join the queue before the draw.

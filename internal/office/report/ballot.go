@@ -33,22 +33,24 @@ func NewBallotRules(r *eventspec.BallotRules) organizer.BallotRules {
 // NewBallot returns the JSON form of the ballot of a phase of spec, without its Problem.
 func NewBallot(b *holdfast.Ballot, spec *eventspec.Spec, phase int) organizer.Ballot {
 	out := organizer.Ballot{
-		Phase:     b.Phase,
-		State:     b.State.String(),
-		Ended:     b.Ended,
-		Summary:   summarizeBallot(b, spec),
-		Dates:     []string{},
-		OpensAt:   b.OpensAt.UTC(),
-		Rules:     NewBallotRules(&spec.Phases[phase].Ballot),
-		Entries:   b.Entries,
-		DrawAt:    utcOrNil(b.DrawAt),
-		Round:     b.Round,
-		DrawnAt:   utcOrNil(b.DrawnAt),
-		DecidedAt: utcOrNil(b.DecidedAt),
-		Winners:   b.Winners,
-		Seats:     b.Seats,
-		Offers:    b.Offers,
-		Waiting:   b.Waiting,
+		Phase:      b.Phase,
+		State:      b.State.String(),
+		Ended:      b.Ended,
+		Summary:    summarizeBallot(b, spec),
+		Dates:      []string{},
+		OpensAt:    b.OpensAt.UTC(),
+		Rules:      NewBallotRules(&spec.Phases[phase].Ballot),
+		Entries:    b.Entries,
+		Banned:     b.Banned,
+		RemindedAt: utcOrNil(b.RemindedAt),
+		DrawAt:     utcOrNil(b.DrawAt),
+		Round:      b.Round,
+		DrawnAt:    utcOrNil(b.DrawnAt),
+		DecidedAt:  utcOrNil(b.DecidedAt),
+		Winners:    b.Winners,
+		Seats:      b.Seats,
+		Offers:     b.Offers,
+		Waiting:    b.Waiting,
 	}
 	for _, date := range b.Dates {
 		out.Dates = append(out.Dates, date.String())
@@ -70,6 +72,8 @@ func summarizeBallot(b *holdfast.Ballot, spec *eventspec.Spec) string {
 	const sealed = "Until the result, no seats can be sold or changed, not even at the box office."
 	local := func(t time.Time) string { return locale.English.Time(timezone.In(t.UnixMilli(), spec.TimeZone.Name)) }
 	switch {
+	case b.State == holdfast.BallotAbandoned && !b.AbandonedAt.IsZero():
+		return "The phase or the sale ended between the seal and the draw, so no entry has won. The public record says so."
 	case b.State == holdfast.BallotAbandoned:
 		return "The phase or the sale ended before the draw, so no entry has won."
 	case b.State <= holdfast.BallotOpen && spec.Status == eventspec.StatusDraft:
@@ -96,15 +100,12 @@ func summarizeBallot(b *holdfast.Ballot, spec *eventspec.Spec) string {
 // drawGrace is how long after its time a draw may take before it counts as overdue.
 const drawGrace = time.Minute
 
-// BallotProblem says why a sealed ballot is not drawn, or returns "". paused names one of its dates whose sale is paused, if
-// there is one.
-func BallotProblem(b *holdfast.Ballot, paused string, now time.Time) string {
+// BallotProblem says why a sealed ballot is not drawn, or returns "".
+func BallotProblem(b *holdfast.Ballot, now time.Time) string {
 	const deadline = " If the phase ends first, no entry wins."
 	switch {
 	case b.State != holdfast.BallotSealed:
 		return ""
-	case paused != "":
-		return "The draw waits while the sale of " + paused + " is paused: resume it." + deadline
 	case now.Before(b.DrawAt.Add(drawGrace)):
 		return ""
 	case b.Beacon.Kind == holdfast.BeaconNone:
@@ -118,6 +119,8 @@ func BallotProblem(b *holdfast.Ballot, paused string, now time.Time) string {
 func NewBallotDemand(d *holdfast.BallotDemand) organizer.BallotDemand {
 	out := organizer.BallotDemand{
 		Total:           organizer.Demand(d.Total),
+		Paid:            d.Paid,
+		Unpaid:          d.Unpaid,
 		Wheelchairs:     d.Wheelchairs,
 		FreeWheelchairs: d.FreeWheelchairs,
 		Dates:           demandRows(d.Dates),

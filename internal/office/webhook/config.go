@@ -102,6 +102,7 @@ var topics = []holdfast.NotificationReason{
 	holdfast.NotificationErased,
 	holdfast.NotificationTransferOffered,
 	holdfast.NotificationOfferWithdrawn,
+	holdfast.NotificationBanned,
 }
 
 // loadEndpoints validates the configured webhook endpoints and reads their secrets.

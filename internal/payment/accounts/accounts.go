@@ -141,6 +141,12 @@ func (s *Store) Remove(ctx context.Context, name, author, id string) error {
 		&command.PutPaymentAccount{Account: organization.PaymentAccount{Organization: name, ID: id}, Author: author})
 }
 
+// Confirm records that an owner vouches for an account that someone else has connected.
+func (s *Store) Confirm(ctx context.Context, name, author, id string) error {
+	account := organization.PaymentAccount{Organization: name, ID: id}
+	return s.submit(ctx, &command.PutPaymentAccount{Account: account, Author: author, Confirm: true})
+}
+
 func (s *Store) submit(ctx context.Context, c *command.PutPaymentAccount) error {
 	switch err := conn.Of(s.Client).SubmitToDirectory(ctx, c); {
 	case errors.Is(err, holdfast.NameTaken):

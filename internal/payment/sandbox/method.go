@@ -1,6 +1,11 @@
 package sandbox
 
-import "strings"
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"strings"
+)
 
 // Method is a test payment method with a fixed behaviour.
 type Method struct {
@@ -17,6 +22,8 @@ type Method struct {
 	refund                 refundBehaviour
 	hangs                  bool // confirm is executed at once and answered after HangFor
 	expiresSoon            bool // the authorisation expires after shortAuthorisedFor
+
+	holder string // see methodByID
 }
 
 // refundBehaviour selects how a test method's refunds turn out.
@@ -171,5 +178,31 @@ func methodByID(name string) (Method, bool) {
 			return m, true
 		}
 	}
+	// An id with a number after it, such as pm_card_visa_17, behaves alike, but is another person's: it has its own fingerprint.
+	id := strings.TrimRight(name, "0123456789")
+	for _, m := range methods {
+		if digits := len(name) - len(id); id == m.ID+"_" && digits > 0 && digits <= holderDigitsMax {
+			m.holder = strings.Clone(name[len(id):])
+			m.ID += "_" + m.holder
+			return m, true
+		}
+	}
 	return Method{}, false
+}
+
+const holderDigitsMax = 20
+
+// details returns payment_method_details of a charge. As at Stripe, the fingerprint of a test method is always the same, and
+// iDEAL has none.
+func (m Method) details() map[string]any {
+	sum := sha256.Sum256([]byte(cmp.Or(m.Number, m.ID) + " " + m.holder))
+	fingerprint := hex.EncodeToString(sum[:8])
+	details := map[string]any{"type": m.Type}
+	switch m.Type {
+	case "card":
+		details[m.Type] = map[string]any{"brand": "visa", "last4": m.Number[len(m.Number)-4:], "fingerprint": fingerprint}
+	case "sepa_debit":
+		details[m.Type] = map[string]any{"fingerprint": fingerprint}
+	}
+	return details
 }

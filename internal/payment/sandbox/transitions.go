@@ -84,7 +84,7 @@ func (s *Server) applyBankAnswer(in *intent, m Method) *apiError {
 		Metadata:             in.Metadata,
 		PaymentIntent:        in.ID,
 		PaymentMethod:        m.ID,
-		PaymentMethodDetails: map[string]any{"type": m.Type},
+		PaymentMethodDetails: m.details(),
 		Status:               "succeeded",
 		Paid:                 true,
 	}
@@ -123,11 +123,7 @@ func (s *Server) applyBankAnswer(in *intent, m Method) *apiError {
 	in.Status = needsCapture
 	in.AmountCapturable = in.Amount
 	in.private.DueMs = s.now().Add(validFor).UnixMilli()
-	c.PaymentMethodDetails["card"] = map[string]any{
-		"brand":          "visa",
-		"last4":          m.Number[len(m.Number)-4:],
-		"capture_before": in.private.DueMs / 1000,
-	}
+	c.PaymentMethodDetails["card"].(map[string]any)["capture_before"] = in.private.DueMs / 1000
 	s.save(c, in)
 	s.emitWebhook("payment_intent.amount_capturable_updated", in)
 	s.scheduled.push(in.private.DueMs, in.ID)

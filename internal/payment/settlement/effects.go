@@ -180,7 +180,7 @@ func (x *Executor) void(ctx context.Context, effect holdfast.Effect, attempt pay
 	case kind == payment.WrongState && errors.As(err, &failure) && failure.Payment != nil && failure.Payment.Status == payment.StatusCaptured:
 		p := failure.Payment
 		if left := p.CapturedMinor - p.RefundedMinor; left > 0 {
-			return x.ackFailed(ctx, effect, ackDetails{ref: attempt.Ref, amountMinor: left}, "captured")
+			return x.ackFailed(ctx, effect, ackDetails{ref: attempt.Ref, amountMinor: left, card: x.Traits.Card(p.Fingerprint)}, "captured")
 		}
 		// All captured money has already been refunded. That has the same result as cancelling the payment, so the
 		// effect is done.
@@ -263,6 +263,7 @@ func (x *Executor) findRefund(
 type ackDetails struct {
 	ref         payment.Ref // the provider's id of the payment
 	amountMinor int64       // the amount captured or refunded, in minor units
+	card        holdfast.Trait
 }
 
 // ackDone tells the shard that a background task (effect) succeeded.
@@ -277,7 +278,7 @@ func (x *Executor) ackFailed(ctx context.Context, effect holdfast.Effect, d ackD
 		uint32(effect.Event.Shard), "effect", effect.ID.String(), "kind", effect.Kind.String(), "hold",
 		effect.Hold.String(), "payment", effect.Payment, "code", code)
 	return x.ack(ctx, effect, client.EffectReport{Result: holdfast.EffectFailed, Payment: string(d.ref),
-		Amount: holdfast.Money{AmountMinor: d.amountMinor}, Code: code})
+		Amount: holdfast.Money{AmountMinor: d.amountMinor}, Code: code, Card: d.card})
 }
 
 // ackRetry asks the shard to schedule a retry.

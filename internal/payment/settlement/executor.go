@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/web/traits"
 )
 
 // Executor does the work on individual payments: captures, voids, refunds, status checks and webhooks. It runs in the
@@ -37,6 +38,8 @@ type Executor struct {
 	// FindPaidOrder returns the order that the given payment has already paid for, or nil if it finds none. This
 	// optional lookup avoids sending a second Sell command for one payment, which would be harmless but wasteful.
 	FindPaidOrder func(context.Context, holdfast.EventRef, payment.Key, payment.Ref) *holdfast.Order
+	Traits        traits.Hasher // see Config.Traits
+
 	// Checks, which may be nil, saves work when a webhook and the buyer's browser report the same payment.
 	Checks *SharedChecks
 	// ReadsAreScarce, which may be nil, reports whether reads of payments are waiting for the rate limit.

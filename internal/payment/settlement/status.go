@@ -223,6 +223,7 @@ func (x *Executor) sell(
 	if err != nil {
 		return result, err
 	}
+	card := x.Traits.Card(p.Fingerprint)
 	err = x.SendCommand(ctx, "sell", func(ctx context.Context) error {
 		order, err := x.Cluster.Sell(ctx, client.SellRequest{
 			Event:         attempt.Event,
@@ -234,6 +235,7 @@ func (x *Executor) sell(
 			Mode:          p.Mode,
 			Account:       account,
 			CaptureBefore: p.CaptureBefore,
+			Traits:        holdfast.Traits{holdfast.Card: card},
 		})
 		if err == nil {
 			result.Order = &order
@@ -245,11 +247,15 @@ func (x *Executor) sell(
 		return result, err
 	}
 	result.RefusalReason = refused.Outcome
+	if voidingRefusals[refused.Outcome] && p.Status == payment.StatusAuthorised {
+		result.Failed = true
+		return result, nil
+	}
 	err = x.SendCommand(ctx, "unmatched", func(ctx context.Context) error {
 		return x.Cluster.ReportUnmatchedPayment(ctx,
 			client.UnmatchedPayment{AttemptRef: attempt.attemptRef(), Amount: paid,
 				Captured: p.Status == payment.StatusCaptured, Mode: p.Mode, Account: account,
-				Purchase: []byte(p.Purchase)})
+				Purchase: []byte(p.Purchase), Card: card})
 	})
 	switch {
 	case err == nil:
@@ -307,6 +313,13 @@ var temporaryRefusals = map[holdfast.Outcome]bool{
 	holdfast.DedupTableFull:    true,
 	holdfast.EventUnknown:      true,
 	holdfast.PaymentsPaused:    true,
+}
+
+// voidingRefusals are those with which the shard also voids the payment.
+var voidingRefusals = map[holdfast.Outcome]bool{
+	holdfast.BuyerBanned:      true,
+	holdfast.CardOverLimit:    true,
+	holdfast.MailboxOverLimit: true,
 }
 
 // failAttempt reports that the attempt has failed.

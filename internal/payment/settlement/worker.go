@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/web/traits"
 )
 
 // Config configures a Worker. Client and Name are required. Without a payment Provider, the worker only sends mails and
@@ -34,6 +35,9 @@ type Config struct {
 	// the account's id, and looks only at that organization's events when it reconciles.
 	Organization, Account string
 	Stats                 *Stats // counts for several workers; nil means the worker's own
+
+	// Traits hashes the fingerprints of cards, with the frontends' key. If it is nil, the limit per person does not count cards.
+	Traits traits.Hasher
 
 	// ConcurrentEffectsMax limits how many effects run at once. The payment provider and each of the Handlers get this
 	// limit separately. Zero means ConcurrentEffectsMaxDefault.
@@ -174,6 +178,7 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 		ProviderAccountID: w.providerAccountID,
 		ClusterIdentity:   w.ClusterIdentity,
 		Owns:              w.owns,
+		Traits:            cfg.Traits,
 		FindPaidOrder:     w.findPaidOrder,
 		Checks:            &SharedChecks{},
 		ReadsAreScarce:    w.limiter.readsAreScarce,

@@ -206,6 +206,7 @@ func (w *world) start() {
 		Handlers:             w.handlers,
 		Logger:               testLog(),
 		ReconcileEvery:       w.reconcileEvery,
+		Traits:               func(holdfast.EventID) []byte { return []byte("key of cards") },
 		CrashPoint: func(ctx context.Context, step string) error {
 			w.mu.Lock()
 			hook := w.step

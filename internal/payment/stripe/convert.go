@@ -70,6 +70,7 @@ func (c *Client) paymentOf(op string, intent *api.PaymentIntent) (payment.Paymen
 	// Object is empty if Stripe sent only the charge's id instead of the full charge.
 	if charge := intent.LatestCharge; charge != nil && charge.Object != "" {
 		p.Disputed = charge.Disputed
+		p.Fingerprint = fingerprintOf(charge.PaymentMethodDetails)
 		if p.CapturedMinor > 0 { // in our version of the API, a voided authorisation counts as refunded
 			p.RefundedMinor = fromStripe(charge.AmountRefunded, intent.Currency).AmountMinor
 		}
@@ -78,6 +79,37 @@ func (c *Client) paymentOf(op string, intent *api.PaymentIntent) (payment.Paymen
 		}
 	}
 	return p, nil
+}
+
+// fingerprintOf returns Stripe's identifier of the card or the account that has paid, after the method's type. Methods such as
+// iDEAL, Klarna and Link have none.
+func fingerprintOf(d *api.ChargePaymentMethodDetails) string {
+	var id string
+	switch {
+	case d == nil:
+	case d.Card != nil:
+		id = d.Card.Fingerprint
+	case d.SEPADebit != nil:
+		id = d.SEPADebit.Fingerprint
+	case d.BACSDebit != nil:
+		id = d.BACSDebit.Fingerprint
+	case d.AUBECSDebit != nil:
+		id = d.AUBECSDebit.Fingerprint
+	case d.USBankAccount != nil:
+		id = d.USBankAccount.Fingerprint
+	case d.Paypal != nil:
+		id = d.Paypal.PayerID
+	case d.CashApp != nil:
+		id = d.CashApp.BuyerID
+	case d.Alipay != nil:
+		id = d.Alipay.Fingerprint
+	case d.Swish != nil:
+		id = d.Swish.Fingerprint
+	}
+	if id == "" {
+		return ""
+	}
+	return string(d.Type) + " " + id
 }
 
 // disputePrevented is newer than stripe-go's list of states.

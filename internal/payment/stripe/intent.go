@@ -34,14 +34,10 @@ type intentAnswer struct {
 
 // chargeAnswer is the same for a charge. It stays zero if Stripe sent only the charge's id, or null.
 type chargeAnswer struct {
-	Object         string `json:"object"`
-	AmountRefunded int64  `json:"amount_refunded"`
-	Disputed       bool   `json:"disputed"`
-	Details        struct {
-		Card struct {
-			CaptureBefore int64 `json:"capture_before"`
-		} `json:"card"`
-	} `json:"payment_method_details"`
+	Object         string                          `json:"object"`
+	AmountRefunded int64                           `json:"amount_refunded"`
+	Disputed       bool                            `json:"disputed"`
+	Details        *api.ChargePaymentMethodDetails `json:"payment_method_details"`
 }
 
 func (c *chargeAnswer) UnmarshalJSON(raw []byte) error {
@@ -84,9 +80,8 @@ func (a *intentAnswer) intent() *api.PaymentIntent {
 		Created: a.Created, ClientSecret: a.ClientSecret, Metadata: a.Metadata, LastPaymentError: a.LastPaymentError,
 		PaymentMethodTypes: a.Methods}
 	if charge := a.LatestCharge; charge.Object != "" {
-		card := &api.ChargePaymentMethodDetailsCard{CaptureBefore: charge.Details.Card.CaptureBefore}
 		intent.LatestCharge = &api.Charge{Object: charge.Object, AmountRefunded: charge.AmountRefunded,
-			Disputed: charge.Disputed, PaymentMethodDetails: &api.ChargePaymentMethodDetails{Card: card}}
+			Disputed: charge.Disputed, PaymentMethodDetails: charge.Details}
 	}
 	return intent
 }

@@ -121,7 +121,7 @@ func TestStripeObjectsAreParsed(t *testing.T) {
 	p, err := c.paymentOf("test",
 		(&intentAnswer{ID: "pi_1", Status: api.PaymentIntentStatusSucceeded, Currency: "eur", AmountReceived: 12500,
 			LatestCharge: *charge}).intent())
-	if err != nil || p.RefundedMinor != 2500 || p.CaptureBefore.Unix() != 1712145000 {
+	if err != nil || p.RefundedMinor != 2500 || p.CaptureBefore.Unix() != 1712145000 || !strings.HasPrefix(p.Fingerprint, "card ") {
 		t.Errorf("with its charge: %+v, %v", p, err)
 	}
 	failed := objectOf[api.Refund](t, "charge.refund.updated")

@@ -18,10 +18,11 @@ type EnterBallot struct {
 	Code   holdfast.AccessCode `cbor:"3,keyasint,omitzero"` // as in Hold
 
 	// Entry comes from holdfast.NewBallotEntryID for the command's event. Person is the buyer's address, encrypted under that
-	// id, and MailHash its hash. A buyer who has an entry keeps its id and address, so these three may then be empty.
+	// id, and MailHash its hash. A buyer who has an entry keeps its id and address, so these and Traits may then be empty.
 	Entry    holdfast.HoldID   `cbor:"4,keyasint,omitzero"`
 	Person   []byte            `cbor:"5,keyasint,omitempty"`
 	MailHash holdfast.MailHash `cbor:"6,keyasint,omitzero"`
+	Traits   holdfast.Traits   `cbor:"7,keyasint,omitzero"` // the shard keeps the mailbox, the network and the domain
 }
 
 func (c *EnterBallot) Validate() error {
@@ -97,4 +98,10 @@ func (c *DrawBallot) Validate() error {
 		return malformed("beacon", "give either a round or a secret")
 	}
 	return nil
+}
+
+// RemindWinners emails the entrants whose seats are held and not paid. It changes nothing within holdfast.BallotReminderGap of
+// the last reminder. It is for the ballot that query.Ballot shows without a phase.
+type RemindWinners struct {
+	Header `cbor:"-"`
 }

@@ -98,7 +98,12 @@ type BeginPayment struct {
 	Capture  holdfast.CaptureMethod // 0 means CaptureManual
 	Promo    holdfast.PromoCode
 	MailHash holdfast.MailHash // identifies the mail address for the receipt
+	Traits   holdfast.Traits   // the buyer's, without the card
 }
+
+// A repeated request may come from another network.
+func (c *BeginPayment) clearRandomFields() { c.Traits = holdfast.Traits{} }
+func (c *Sell) clearRandomFields()         { c.Traits = holdfast.Traits{} }
 
 // Sell turns a hold into an order. Repeating the same sale returns OK, even with another command id.
 //
@@ -127,4 +132,8 @@ type Sell struct {
 	// that the earlier BeginPayment command gave it.
 	Promo    holdfast.PromoCode `audit:"-"`
 	MailHash holdfast.MailHash  `audit:"-"` // identifies the mail address for the receipt
+
+	// Traits are the buyer's. An online payment has only the card here, and the others from its BeginPayment. If they are banned
+	// or over the limit per person, the shard refuses the sale, and voids the payment.
+	Traits holdfast.Traits `audit:"-"`
 }

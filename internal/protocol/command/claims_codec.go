@@ -79,7 +79,7 @@ func (c *BeginPayment) appendBody(b []byte) []byte {
 	b = append(append(b, c.Buyer[:]...), c.Hold[:]...)
 	b = binary.LittleEndian.AppendUint32(b, uint32(c.Attempt))
 	b = append(appendMoney(b, c.Amount), byte(c.Capture))
-	return appendOptionalID(appendOptionalID(b, c.Promo), c.MailHash)
+	return appendTraits(appendOptionalID(appendOptionalID(b, c.Promo), c.MailHash), &c.Traits)
 }
 
 // BeginPayment decodes a BeginPayment command from its binary form.
@@ -94,6 +94,7 @@ func (d *Decoder) BeginPayment(cmd []byte) (*BeginPayment, error) {
 	c.Capture = holdfast.CaptureMethod(r.u8())
 	c.Promo = r.optionalID()
 	c.MailHash = r.optionalID()
+	c.Traits = r.traits()
 	r.check(validAttempt(c.Attempt))
 	r.check(inRange("capture", c.Capture, 0, holdfast.CaptureAutomatic))
 	return c, r.done()
@@ -105,7 +106,7 @@ func (c *Sell) appendBody(b []byte) []byte {
 	b = appendString(appendMoney(b, c.Amount), c.Payment)
 	b = appendString(append(b, boolByte(c.InvoiceOpen)|boolByte(c.WithoutFees)<<1, byte(c.Mode)), c.Account)
 	b = binary.LittleEndian.AppendUint64(b, uint64(c.CaptureBeforeMs))
-	return appendOptionalID(appendOptionalID(b, c.Promo), c.MailHash)
+	return appendTraits(appendOptionalID(appendOptionalID(b, c.Promo), c.MailHash), &c.Traits)
 }
 
 // Sell decodes a Sell command from its binary form. The result's Payment and Account strings share memory with cmd.
@@ -126,6 +127,7 @@ func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 	c.CaptureBeforeMs = int64(r.u64())
 	c.Promo = r.optionalID()
 	c.MailHash = r.optionalID()
+	c.Traits = r.traits()
 	switch {
 	case r.err != nil:
 	case options > 3, c.WithoutFees && !c.SaleKind.ByStaff():

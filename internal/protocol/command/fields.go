@@ -95,6 +95,30 @@ func (r *reader) optionalID() (id [16]byte) {
 	return id
 }
 
+// appendTraits ends a command with its traits, or with nothing if it has none.
+func appendTraits(b []byte, traits *holdfast.Traits) []byte {
+	if *traits == (holdfast.Traits{}) {
+		return b
+	}
+	for i := range traits {
+		b = append(b, traits[i][:]...)
+	}
+	return b
+}
+
+func (r *reader) traits() (traits holdfast.Traits) {
+	if len(r.b) == 0 {
+		return traits
+	}
+	for i := range traits {
+		copy(traits[i][:], r.take(len(traits[i])))
+	}
+	if traits == (holdfast.Traits{}) {
+		r.fail("body", "the traits have only zeros")
+	}
+	return traits
+}
+
 func boolByte(v bool) byte {
 	if v {
 		return 1

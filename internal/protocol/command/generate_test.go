@@ -63,6 +63,7 @@ func result(t *rapid.T) command.Result {
 			QueueNumber: holdfast.QueueNumber(rapid.Uint32().Draw(t, "number")),
 			Index:       rapid.Uint16().Draw(t, "index"),
 			Refusal:     holdfast.Outcome(rapid.Uint8().Draw(t, "refusal")),
+			Network:     holdfast.Trait{rapid.Uint8().Draw(t, "network")},
 		}
 		for range rapid.IntRange(0, holdfast.MerklePathMax).Draw(t, "hashes") {
 			e.Path = append(e.Path, id32(t, "hash"))

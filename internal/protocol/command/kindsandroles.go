@@ -54,7 +54,7 @@ var table = [256]row{
 	124: define[Allocate]("allocate", owners, long|audited|keyed),
 
 	40: define[OpenQueue]("open_queue", owners, audited|keyed),
-	41: define[JoinBatch]("join_batch", frontends, shopping),
+	41: define[JoinBatch]("join_batch", frontends, long|shopping),
 	42: define[Draw]("draw", frontends, 0),
 	43: define[StartSession]("start_session", frontends, shopping),
 	44: define[AdvanceQueue]("advance_queue", role.Leader, 0),
@@ -68,6 +68,9 @@ var table = [256]row{
 	49: define[EnterBallot]("enter_ballot", frontends, shopping),
 	50: define[LeaveBallot]("leave_ballot", frontends, shopping),
 	51: define[DrawBallot]("draw_ballot", frontends, 0),
+	55: define[RemindWinners]("remind_winners", owners|role.Support, audited),
+
+	56: define[DecideGroup]("decide_group", owners, audited|keyed),
 
 	70: define[AttachPayment]("attach_payment", settlement, priority),
 	71: define[FailPayment]("fail_payment", settlement, priority),

@@ -184,6 +184,8 @@ type PutPaymentAccount struct {
 	Keys    organization.EncryptedSecret `cbor:"2,keyasint,omitempty" audit:"secret"`
 	// Author is the owner for whom a frontend sends the command, as in the audit log; empty for an operator.
 	Author string `cbor:"3,keyasint,omitzero" audit:"for"`
+	// Confirm only makes Author the maker of the stored account with this id.
+	Confirm bool `cbor:"4,keyasint,omitzero"`
 }
 
 func (c *PutPaymentAccount) Validate() error {

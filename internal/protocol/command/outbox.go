@@ -21,6 +21,8 @@ type AckEffect struct {
 	Amount  holdfast.Money `cbor:"4,keyasint,omitzero"` // the amount captured or refunded
 	// ErrorCode: human-readable error code; at most ErrorCodeBytesMax.
 	ErrorCode string `cbor:"5,keyasint,omitzero"`
+	// Card is as in Sell. It is for a void that has found the payment captured, which may still become an order.
+	Card holdfast.Trait `cbor:"6,keyasint,omitzero"`
 }
 
 func (c *AckEffect) Validate() error {

@@ -60,6 +60,7 @@ type ReportUnmatchedPayment struct {
 	Account  string               `cbor:"6,keyasint,omitzero"`
 	Payment  string               `cbor:"7,keyasint,omitzero"`
 	Purchase []byte               `cbor:"8,keyasint,omitempty"` // holdfast.Effect.Purchase of the payment's capture
+	Card     holdfast.Trait       `cbor:"9,keyasint,omitzero"`  // as in Sell
 }
 
 func (c *ReportUnmatchedPayment) Validate() error {

@@ -35,12 +35,16 @@ type JoinBatch struct {
 	// Codes has the access code of each visitor in Leaves, or is empty. A phase for buyers with codes needs it; other
 	// phases ignore it.
 	Codes []holdfast.AccessCode `cbor:"4,keyasint,omitempty"`
+	// Networks has the network of each visitor, or is empty. Entries without a network have full weight.
+	Networks []holdfast.Trait `cbor:"5,keyasint,omitempty"`
 }
 
 func (c *JoinBatch) Validate() error {
 	switch {
 	case len(c.Codes) > 0 && len(c.Codes) != len(c.Leaves):
 		return malformed("codes", "a batch has no codes, or one for each visitor that it lists")
+	case len(c.Networks) > 0 && len(c.Networks) != int(c.Count)+len(c.Leaves):
+		return malformed("networks", "a batch has no networks, or one for each visitor")
 	case len(c.Leaves) == 0:
 		return inRange("count", c.Count, 1, holdfast.JoinBatchEntriesMax)
 	case c.Count != 0 || c.Root != [32]byte{}:
@@ -52,8 +56,9 @@ func (c *JoinBatch) Validate() error {
 // JoinedEntry holds a visitor's queue number and a Merkle proof that a JoinBatch command added that visitor.
 type JoinedEntry struct {
 	QueueNumber holdfast.QueueNumber
-	Index       uint16     // index within the batch
-	Path        [][32]byte // Merkle path from the entry to the batch's root
+	Index       uint16         // index within the batch
+	Path        [][32]byte     // Merkle path from the entry to the batch's root
+	Network     holdfast.Trait // from which the visitor has joined first
 	// Refusal is 0 if the visitor is in the queue. Otherwise it says why the access code gives no entry, and the other
 	// fields are zero.
 	Refusal holdfast.Outcome
@@ -82,6 +87,8 @@ type Proof struct {
 	Key         holdfast.QueueKey    `cbor:"2,keyasint,omitzero"`
 	// Path: Merkle path of at most MerklePathMax hashes.
 	Path [][32]byte `cbor:"3,keyasint,omitempty"`
+	// Network is that of the JoinedEntry. The frontend vouches for it: the tree does not cover it.
+	Network holdfast.Trait `cbor:"4,keyasint,omitzero"`
 }
 
 func (p *Proof) validPath() error { return inRange("path", len(p.Path), 0, holdfast.MerklePathMax) }

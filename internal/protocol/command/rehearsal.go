@@ -2,6 +2,8 @@ package command
 
 import (
 	"cmp"
+	"slices"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -34,6 +36,9 @@ func (c *StartRehearsal) Validate() error {
 		inRange("sale_seconds", p.SaleSeconds, 1, organization.RehearsalSaleSecondsMax),
 		inRange("wishes", p.Wishes, 0, 100),
 	)
+	if p.Attacker != "" && !slices.Contains(organization.RehearsalAttackers, p.Attacker) {
+		err = cmp.Or(err, malformed("attacker", "it is none of %s", strings.Join(organization.RehearsalAttackers, ", ")))
+	}
 	if p.ProviderLimit != 0 {
 		err = cmp.Or(err, inRange("provider_limit", p.ProviderLimit, 10, organization.RequestsPerSecondMax))
 	}

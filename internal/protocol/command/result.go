@@ -193,6 +193,7 @@ func (r *Result) appendQueueAndOrder(b []byte, fields uint32) []byte {
 		for _, e := range r.Entries {
 			b = binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint32(b, uint32(e.QueueNumber)), e.Index)
 			b = append(appendHashes(append(b, byte(len(e.Path))), e.Path), byte(e.Refusal))
+			b = append(b, e.Network[:]...)
 		}
 	}
 	if fields&hasField != 0 {
@@ -327,6 +328,7 @@ func (r *reader) queueAndOrder(result *Result, fields uint32) {
 				Index:       r.u16(),
 				Path:        r.path(nil),
 				Refusal:     holdfast.Outcome(r.u8()),
+				Network:     holdfast.Trait(r.take(len(holdfast.Trait{}))),
 			}
 		}
 	}

@@ -28,6 +28,8 @@ type JoinWaitlist struct {
 
 	// Wheelchair makes the first of the seats a wheelchair space, and the others seats for companions.
 	Wheelchair bool `cbor:"8,keyasint,omitzero"`
+	// Traits are the visitor's, as far as they are known. A banned group cannot join.
+	Traits holdfast.Traits `cbor:"9,keyasint,omitzero"`
 }
 
 func (c *JoinWaitlist) Validate() error {
@@ -41,9 +43,10 @@ func (c *JoinWaitlist) Validate() error {
 	return inRange("person", len(c.Person), 1, holdfast.PersonBytesMax)
 }
 
-// A repeated request has a new id for the future offer, and a newly encrypted email address.
+// A repeated request has a new id for the future offer, and a newly encrypted email address. It may come from another network.
 func (c *JoinWaitlist) clearRandomFields() {
 	c.Offer = holdfast.HoldID{}
+	c.Traits = holdfast.Traits{}
 	c.Person = make([]byte, min(len(c.Person), 1))
 }
 
@@ -53,6 +56,8 @@ type ClaimOffer struct {
 	Header `cbor:"-"`
 	Hold   holdfast.HoldID  `cbor:"1,keyasint,omitzero"`
 	Buyer  holdfast.BuyerID `cbor:"2,keyasint,omitzero"`
+	// Entrant is the visitor's id in ballots, if they have confirmed who they are. A ballot's offer goes only to its entrant.
+	Entrant holdfast.BuyerID `cbor:"3,keyasint,omitzero"`
 }
 
 // LeaveWaitlist removes a buyer from the waitlist.

@@ -18,6 +18,7 @@ const (
 
 	accountants = role.Operator | role.Owner | role.Auditor
 	cashiers    = accountants | role.BoxOffice
+	reviewers   = trusted | role.Owner | role.Support
 )
 
 // Events and their seats.
@@ -123,7 +124,11 @@ var (
 	BallotEntry  = define[BallotEntryRequest, holdfast.BallotStatus]("ballot_entry", programs|trusted, Short)
 	BallotDemand = define[BallotRequest, holdfast.BallotDemand]("ballot_demand", trusted|office, FromView)
 	BallotRecord = define[BallotRequest, []byte]("ballot_record", anyone, FromView|Paged|Paced)
+	Entrants     = define[EntrantsRequest, holdfast.EntrantPage]("entrants", reviewers, 0)
 )
+
+// Review groups the orders and entries of a show: see docs/concepts/bots.md.
+var Review = define[ReviewRequest, holdfast.Review]("review", reviewers, FromView)
 
 // Payments and the outbox. Each page of Payments has the event's totals and a part of its payments.
 var (

@@ -206,9 +206,10 @@ type InvitedRequest struct {
 
 // QueueEntryRequest names a queue entry. Key and the Merkle path prove that the caller owns it.
 type QueueEntryRequest struct {
-	Number holdfast.QueueNumber
-	Key    holdfast.QueueKey
-	Path   []draw.Hash
+	Number  holdfast.QueueNumber
+	Key     holdfast.QueueKey
+	Path    []draw.Hash
+	Network holdfast.Trait `cbor:",omitzero"` // see command.Proof
 }
 
 // Validate limits the length of the path.
@@ -230,6 +231,24 @@ type BallotEntryRequest struct {
 	Entry holdfast.HoldID
 	Phase string
 	Buyer holdfast.BuyerID
+}
+
+// EntrantsRequest asks for a page of a ballot's entrants: the one with a mailbox, or else those that were offered seats, by
+// position. From is a holdfast.EntrantPage.Next, or 0.
+type EntrantsRequest struct {
+	Phase   string
+	Mailbox holdfast.Trait
+	From    uint32
+}
+
+// ReviewRequest asks for the groups of a show or, if Group has a trait, for that group with its members.
+type ReviewRequest struct{ Group holdfast.Group }
+
+func (q *ReviewRequest) Validate() error {
+	if q.Group.Kind >= holdfast.TraitKindCount {
+		return invalid("Group", "is of an unknown kind")
+	}
+	return nil
 }
 
 // StoredPersonsMax limits a StoredPersonsRequest.

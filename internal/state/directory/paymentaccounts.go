@@ -17,12 +17,14 @@ func (m *Machine) putPaymentAccount(c *command.PutPaymentAccount) holdfast.Outco
 	r.Accounts = slices.Clone(r.Accounts)
 	at := slices.IndexFunc(r.Accounts, func(s organization.StoredAccount) bool { return s.Account.ID == a.ID })
 	owner, total := m.findPaymentAccount(a.ID)
-	stored := organization.StoredAccount{Account: a, Keys: c.Keys, Version: m.index}
+	stored := organization.StoredAccount{Account: a, Keys: c.Keys, Version: m.index, Maker: validAuthor(c.Author)}
 	switch {
 	case !m.isOwnerOrProgram(c.Author), c.Author != "" && at >= 0 && r.Accounts[at].Account.FromSettings:
 		return holdfast.NotAnOwner
-	case a.PublishableKey == "" && at < 0:
+	case (a.PublishableKey == "" || c.Confirm) && at < 0:
 		return holdfast.OK
+	case c.Confirm:
+		r.Accounts[at].Maker = stored.Maker
 	case a.PublishableKey == "":
 		r.Accounts = slices.Delete(r.Accounts, at, at+1)
 	case !m.hasMode(a):
@@ -84,6 +86,9 @@ func (m *Machine) paymentAccounts(c *query.Call, q query.PaymentAccountsRequest,
 		for _, stored := range r.Accounts {
 			if !withKeys {
 				stored.Keys = nil
+			}
+			if m.isOwnerOrProgram(stored.Maker) {
+				stored.Maker = ""
 			}
 			if m.hasMode(stored.Account) {
 				a.Own = append(a.Own, stored)

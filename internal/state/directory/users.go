@@ -60,7 +60,8 @@ func (m *Machine) putUser(u holdfast.User, author string) command.Result {
 func validAuthor(author string) string { return strings.Clone(strings.ToValidUTF8(author, "")) }
 
 // handOver lets a program replace its own key. If a key is revoked by one that it has made, that successor gets the
-// old key's maker, and becomes the maker of its other keys, links, webhooks and rehearsal. users is a copy of m.users.
+// old key's maker, and becomes the maker of its other keys, links, webhooks, payment accounts and rehearsal. users is a
+// copy of m.users.
 func (m *Machine) handOver(users []organization.Member, old organization.Member, author string) {
 	oldAuthor := old.Organization + "/" + old.Mail
 	successor := slices.IndexFunc(users, func(u organization.Member) bool {
@@ -79,7 +80,13 @@ func (m *Machine) handOver(users []organization.Member, old organization.Member,
 		r.Maker = validAuthor(author)
 		m.replaceRunningRehearsal(r)
 	}
-	if r := m.recordsOf(old.Organization); len(r.Endpoints) > 0 {
+	if r := m.recordsOf(old.Organization); len(r.Endpoints)+len(r.Accounts) > 0 {
+		r.Accounts = slices.Clone(r.Accounts)
+		for i := range r.Accounts {
+			if r.Accounts[i].Maker == oldAuthor {
+				r.Accounts[i].Maker = validAuthor(author)
+			}
+		}
 		r.Endpoints = slices.Clone(r.Endpoints)
 		for i := range r.Endpoints {
 			if r.Endpoints[i].Maker == oldAuthor {

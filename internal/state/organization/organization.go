@@ -201,6 +201,9 @@ type StoredAccount struct {
 	Account PaymentAccount  `cbor:"1,keyasint,omitzero"`
 	Keys    EncryptedSecret `cbor:"2,keyasint,omitempty"` // the secret key and the secrets of webhooks
 	Version uint64          `cbor:"3,keyasint,omitzero"`  // the directory's log index of its last change
+	// Maker is the author who has connected or confirmed it last, as in Member; empty for an operator. In the answer to a read, it
+	// is set only if that user is no longer an owner: the account may then be that person's own.
+	Maker string `cbor:"4,keyasint,omitzero"`
 }
 
 // Limits of payment accounts. An organization has at most holdfast.PaymentAccountsMax.

@@ -35,7 +35,11 @@ type RehearsalPlan struct {
 	Wishes         uint32 `cbor:"6,keyasint,omitzero"`
 	LoseLeader     bool   `cbor:"7,keyasint,omitzero"`
 	Seed           uint32 `cbor:"8,keyasint,omitzero"`
+	Attacker       string `cbor:"9,keyasint,omitzero"`
 }
+
+// RehearsalAttackers are the values of RehearsalPlan.Attacker besides "". Do not modify it.
+var RehearsalAttackers = []string{"one-card", "farm", "idle", "hoard", "idle-farm", "hoard-farm"}
 
 // RehearsalHost is what the other frontends need to know of a rehearsal's host.
 type RehearsalHost struct {

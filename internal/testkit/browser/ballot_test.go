@@ -147,3 +147,20 @@ func TestBallotLoseAndGetReturnedSeats(t *testing.T) {
 	loser.orderShown()
 	loser.wellBehaved()
 }
+
+func TestBallotWithAPuzzleAndATypedCode(t *testing.T) {
+	s := newBallotShop(t, func(spec *eventspec.Spec) {
+		spec.Queue.Challenge = eventspec.ChallengeWork
+		spec.Queue.WorkBits = 8
+	})
+	v := visit(t, s.URL, phone)
+	v.open("/e/" + eventName + "/ballot")
+	v.do("ask for a code", chromedp.SendKeys(chromedp.CSS("#link-mail"), "ada@example.org"), click("#sign-in button"),
+		whenShown("#confirmation"))
+	v.check("ballot-code")
+	code := regexp.MustCompile(`[0-9A-Z]{5}-[0-9A-Z]{5}`).FindString(s.Mailbox.Messages()[0].Text)
+	v.do("type it", chromedp.SendKeys(chromedp.CSS("#email-code"), code), click("#confirmation button"), whenShown("#enter"))
+	v.do("enter", click("#enter button"))
+	v.untilBallot("entered")
+	v.wellBehaved()
+}

@@ -77,3 +77,18 @@ func TestProgrammeOfACompany(t *testing.T) {
 		o.wellBehaved()
 	}
 }
+
+func TestAnOwnerCancelsAGroup(t *testing.T) {
+	s, site := serveCompany(t, companytest.Small)
+	o := &organizerTab{tab: visit(t, site.URL, desktop)}
+	o.open(strings.TrimPrefix(site.SignInLink(s.Organizations[0].Staff(holdfast.RoleOwner)), site.URL))
+	o.open("/dashboard/events/" + s.Everything.Name)
+	o.press(`header a[href$="/review"]`, "Who is behind the orders")
+	o.look("review")
+	o.press("#groups a", "Exclude, cancel and refund")
+	o.fill("appeal", "Write to help@example.org.")
+	o.press("#preview button", "Not done yet")
+	o.look("review-preview")
+	o.press("#cancel button", "Excluded and cancelled")
+	o.wellBehaved()
+}

@@ -25,7 +25,7 @@ func TestBrowserAcceptsValidDraw(t *testing.T) {
 		t.Errorf("a valid record is refused: %s", checks)
 	}
 	record, _ := drawRecord("")
-	position := draw.Position(record.Seed, record.Participants, drawNumber, drawKey(drawNumber))
+	position := draw.Position(record.Seed, record.Participants, 0, drawNumber, drawKey(drawNumber))
 	if want := fmt.Sprintf("Your position is %d", position+1); !strings.HasSuffix(checks, want) {
 		t.Errorf("%q is not at the end of: %s", want, checks)
 	}

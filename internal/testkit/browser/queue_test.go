@@ -102,7 +102,7 @@ func TestBrowserComputesTheSameOutlookAsGo(t *testing.T) {
 	v.eval("load the script",
 		`void import(performance.getEntriesByType('resource').find(r => r.name.includes('/outlook-')).name).then(m => window.m = m)`)
 	v.until("the script is loaded", `!!window.m`)
-	d := queue.StatusDocument{Seed: strings.Repeat("5a", 32), DrawnEntries: 90_000, Joined: 200_000, CalledUpTo: 9000,
+	d := queue.StatusDocument{Seed: strings.Repeat("5a", 32), DrawnEntries: 90_000, DeferredEntries: 7000, Joined: 200_000, CalledUpTo: 9000,
 		TurnsPerSecondMin: 16, TurnsPerSecondMax: 64, FreeSeats: 50_000, HeldSeats: 3000}
 	d.SetPollIntervals(queue.PollBudgetDefault, time.Minute, 0)
 	document, err := json.Marshal(d)
@@ -110,11 +110,11 @@ func TestBrowserComputesTheSameOutlookAsGo(t *testing.T) {
 	for i := range 25 {
 		number := holdfast.QueueNumber(i * 5000)
 		key := holdfast.QueueKey{byte(i)}
-		position, _ := d.Position(number, key)
+		position, _ := d.Position(number, key, holdfast.Trait{})
 		if o := d.Outlook(position); !o.TurnHasCome {
 			v.eval("compute", fmt.Sprintf(
-				`void m.computePosition({seed: %q, cohort: %d}, %d, '%x').then(p => window.o = m.outlook(%s, p))`,
-				d.Seed, d.DrawnEntries, number, key[:], document))
+				`void m.computePosition({seed: %q, cohort: %d, deferred: %d}, %d, '%x').then(p => window.o = m.outlook(%s, p))`,
+				d.Seed, d.DrawnEntries, d.DeferredEntries, number, key[:], document))
 			v.until(fmt.Sprintf("the browser computes %+v", o), fmt.Sprintf(
 				`!!window.o && [o.ahead, o.wait_min_ms | 0, o.wait_max_ms | 0, o.next_poll_ms | 0, o.availability].join() === '%d,%d,%d,%d,%s'`,
 				o.Ahead, o.WaitMin.Milliseconds(), o.WaitMax.Milliseconds(), o.NextPoll.Milliseconds(), o.Availability))

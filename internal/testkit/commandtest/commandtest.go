@@ -38,7 +38,10 @@ func Of(kind command.Kind, seed uint64) command.Command {
 			start.Key = bytes.Repeat([]byte{byte(random.Uint32())}, organization.RehearsalKeyBytes)
 			start.Plan = organization.RehearsalPlan{Visitors: 10 + random.Uint32N(1000), Machines: 1, ArrivalSeconds: 1,
 				SaleSeconds: 1, ProviderLimit: oneOf[uint32](random, 0, 25), Wishes: random.Uint32N(101),
-				LoseLeader: start.Plan.LoseLeader, Seed: start.Plan.Seed}
+				LoseLeader: start.Plan.LoseLeader, Seed: start.Plan.Seed, Attacker: oneOf(random, "", "farm")}
+		}
+		if join, ok := c.(*command.JoinBatch); ok && len(join.Networks) > 0 && join.Count > 0 && len(join.Leaves) == 0 {
+			join.Count = uint16(len(join.Networks))
 		}
 		if entry, ok := c.(*command.EnterBallot); ok && len(entry.Person) > 0 { // a random id would not be that of an entry
 			entry.Entry = holdfast.NewBallotEntryID(entry.Event, time.Unix(7, 0), [6]byte{byte(random.Uint32())})
@@ -100,8 +103,12 @@ func fill(v reflect.Value, random *rand.Rand, empty float64) {
 			fill(v.Index(i), random, empty)
 		}
 	case reflect.Array:
-		for i := range v.Bytes() {
-			v.Bytes()[i] = byte(random.Uint32())
+		for i := range v.Len() {
+			if v.Index(i).Kind() == reflect.Uint8 {
+				v.Index(i).SetUint(uint64(byte(random.Uint32())))
+			} else {
+				fill(v.Index(i), random, empty)
+			}
 		}
 	case reflect.String:
 		v.SetString(oneOf(random, "a", "a@example.org", "Grüße 1", strings.Repeat("x", 64)))

@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"net/netip"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/web/traits"
 )
 
 // This file sells the orders, and makes of each what its fate says.
@@ -145,6 +147,8 @@ func (b *builder) sellOnline(ctx context.Context, e *Event, o *Order, seated boo
 		CaptureMethod: holdfast.CaptureAutomatic, MailHash: b.vault.MailHash(e.Organization.Name, o.Buyer.Mail)}
 	buyer := o.Buyer
 	if e == b.Everything {
+		// Its buyers share an office's network, so that the review has a group.
+		request.Traits[holdfast.Network] = traits.Hasher(b.vault.AccountKey).Network(e.ID, netip.MustParseAddr("192.0.2.1"))
 		buyer.Answers, _ = person.NewAnswers([]person.Answer{
 			{Question: "guest", Seat: hold.Seats[0], Value: buyer.Name},
 			{Question: "heard", Seat: person.WholeOrder, Value: "Friends"},

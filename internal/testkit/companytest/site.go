@@ -127,7 +127,8 @@ func (s *Site) Serve(changes ...func(*frontend.Config)) *Frontend {
 	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: "http://127.0.0.1", Transport: s.Sandbox.Transport()})
 	s.must(err)
 	worker, err := settlement.New(s.tb.Context(),
-		settlement.Config{Client: c, Provider: provider, Name: "companytest", ReconcileEvery: -1})
+		settlement.Config{Client: c, Provider: provider, Name: "companytest", ReconcileEvery: -1,
+			Traits: s.vault(c).AccountKey})
 	s.must(err)
 	var running sync.WaitGroup
 	running.Go(func() { _ = worker.Run(s.tb.Context()) })

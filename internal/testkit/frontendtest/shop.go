@@ -95,7 +95,7 @@ func New(tb testing.TB, proxy string, spec eventspec.Spec, options ...func(*chec
 		cfg.Mail = &s.Mailbox
 		handlers = s.mailHandlers(cfg.Persons)
 	}
-	cfg.Payments = s.payments(options, handlers)
+	cfg.Payments = s.payments(options, handlers, cfg.Persons)
 	if proxy == "" {
 		s.URL = "http://" + s.serve(cfg)
 		return s
@@ -183,7 +183,7 @@ func (s *Shop) mailHandlers(vault *person.Vault) map[holdfast.EffectKind]settlem
 
 // The payments method starts the sandbox payment provider on loopback, and returns a checkout.Payments that uses it.
 func (s *Shop) payments(options []func(*checkout.ProviderInfo),
-	handlers map[holdfast.EffectKind]settlement.EffectHandler) checkout.Payments {
+	handlers map[holdfast.EffectKind]settlement.EffectHandler, vault *person.Vault) checkout.Payments {
 	sandboxServer, err := sandbox.New(sandbox.Config{})
 	s.must(err)
 	s.Provider = sandboxServer
@@ -201,6 +201,7 @@ func (s *Shop) payments(options []func(*checkout.ProviderInfo),
 		Name:           "frontendtest",
 		ReconcileEvery: -1,
 		Handlers:       handlers,
+		Traits:         vault.AccountKey,
 	})
 	s.must(err)
 	ctx, cancel := context.WithCancel(context.Background())

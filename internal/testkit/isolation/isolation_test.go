@@ -109,6 +109,7 @@ func (tr *trial) stateSeenBy(owner caller) map[string]string {
 // plainTypes are the arrays and the types called …ID that name no object.
 var plainTypes = []reflect.Type{reflect.TypeFor[holdfast.QueueSecret](), reflect.TypeFor[holdfast.ShardID](),
 	reflect.TypeFor[organization.EncryptedSecret](),
+	reflect.TypeFor[holdfast.Trait](), reflect.TypeFor[holdfast.Traits](),
 	reflect.TypeFor[holdfast.ScanID](), reflect.TypeFor[holdfast.IdempotencyKey]()} // each event has its own
 
 // aim makes every field of v that names an object name the tenant's. It returns the types of those fields, and of the fields
@@ -446,6 +447,7 @@ func (tr *trial) tryRoutes(own *tenant) {
 			"scan":      {holdfast.ScanID{1}.String()},
 			"account":   {"acct_" + objectsOf.spec.Organization},
 			"action":    {"look"},
+			"group":     {"card-0123456789abcdef"},
 			"step":      {"details"},
 			"number":    {"1"},
 			"$":         {""},

@@ -28,15 +28,18 @@ type modelBallot struct {
 	halls       []*modelEvent // a copy of each of the sealedDates
 	digest      [32]byte      // the model does not write the record, so the test sets this
 
-	sealedMs, drawnMs, decidedMs int64
+	sealedMs, drawnMs, decidedMs, abandonedMs, remindedMs int64
+
+	networks uint32 // at the close
+	crowded  map[holdfast.Trait]bool
 
 	seed       draw.Hash
 	drawn      []*modelEntrant // by position
 	mailGap    holdfast.Clock
 	nextMailAt holdfast.Clock
 
-	steppedAt                          holdfast.Clock
-	searchIsDue, losersAreTold, erased bool
+	steppedAt                                           holdfast.Clock
+	searchIsDue, losersAreTold, remindersAreDue, erased bool
 }
 
 type modelEntrant struct {
@@ -45,8 +48,10 @@ type modelEntrant struct {
 	wish   holdfast.BallotWish
 	code   holdfast.AccessCode
 	person []byte
+	traits holdfast.Traits
+	crowd  holdfast.Trait // its network at the seal, if that is crowded
 
-	excluded, withdrawn bool
+	excluded, banned, withdrawn bool
 	// codeIn has the sealed halls in which it may buy, each with the access code that it uses there, or zero.
 	codeIn map[*modelEvent]holdfast.AccessCode
 
@@ -161,8 +166,19 @@ func (m *model) enterBallot(e *modelEvent, c *command.EnterBallot) holdfast.Outc
 		return holdfast.CompanionAlone
 	}
 
+	traits := visitorTraits(c.Traits)
+	if x != nil {
+		traits = x.traits
+	}
+	hasMailbox := func(other *modelEntrant) bool { return shares(traits, other.traits, holdfast.Mailbox) }
+	switch outcome := m.checkPerson(e, traits, wish.TicketCount(), nil); {
+	case outcome != holdfast.BuyerBanned && slices.ContainsFunc(others, hasMailbox):
+		return holdfast.MailboxHasEntry
+	case outcome != holdfast.OK:
+		return outcome
+	}
 	if x == nil {
-		x = &modelEntrant{id: c.Entry, buyer: c.Buyer, person: c.Person}
+		x = &modelEntrant{id: c.Entry, buyer: c.Buyer, person: c.Person, traits: traits}
 		b.add(x)
 	}
 	x.wish = wish
@@ -255,6 +271,7 @@ func (b *modelBallot) withdraw(x *modelEntrant) {
 	case b.state != holdfast.BallotOpen:
 		x.withdrawn = x.offeredOn == nil
 		x.person = nil
+		x.traits = holdfast.Traits{}
 		if b.key.Audience == eventspec.ForAddresses { // the code is a hash of the address
 			x.code = holdfast.AccessCode{}
 		}
@@ -269,13 +286,12 @@ func (b *modelBallot) withdraw(x *modelEntrant) {
 
 func (m *model) drawBallot(e *modelEvent, c *command.DrawBallot) holdfast.Outcome {
 	b := e.ballotIn(e.phase)
-	isPaused := func(date *modelEvent) bool { return date.sale == holdfast.SalePaused }
 	switch {
 	case b == nil:
 		return holdfast.BallotNotOpen
 	case b.drawnMs != 0:
 		return holdfast.OK
-	case m.suspended, slices.ContainsFunc(b.dates(), isPaused):
+	case m.suspended:
 		return holdfast.EventPaused
 	case b.state != holdfast.BallotSealed:
 		return holdfast.BallotNotOpen
@@ -299,6 +315,39 @@ func (m *model) drawBallot(e *modelEvent, c *command.DrawBallot) holdfast.Outcom
 	return holdfast.OK
 }
 
+func (m *model) remindWinners(e *modelEvent, _ *command.RemindWinners) holdfast.Outcome {
+	b := e.ballotIn(e.spec.BallotPhaseAt(m.wallMs))
+	if b == nil || b.state != holdfast.BallotDecided || b.ended {
+		return holdfast.BallotNotOpen
+	}
+	if b.remindedMs == 0 || b.remindedMs+holdfast.BallotReminderGap.Milliseconds() <= m.wallMs {
+		b.remindedMs = m.wallMs
+		b.remindersAreDue = true
+	}
+	return holdfast.OK
+}
+
+// unpaidOffer returns the hold that an entry was offered, or nil if there is none or it is sold.
+func (m *model) unpaidOffer(x *modelEntrant) *modelHold {
+	if x.offeredOn == nil {
+		return nil
+	}
+	if h := m.holds[x.id.BallotOffer(x.offeredOn.id)]; h != nil && h.order == nil {
+		return h
+	}
+	return nil
+}
+
+// entrantOffered returns the entry that was offered a hold of the event, or nil.
+func (e *modelEvent) entrantOffered(hold holdfast.HoldID) *modelEntrant {
+	for _, b := range e.ballotsOfShow() {
+		if x := first(b.drawn, func(x *modelEntrant) bool { return x.offeredOn == e && x.id.BallotOffer(e.id) == hold }); x != nil {
+			return x
+		}
+	}
+	return nil
+}
+
 // drawRound returns the beacon's round that a sealed ballot needs, or 0, and from when it can be drawn.
 func (b *modelBallot) drawRound() (number uint64, atMs int64) {
 	atMs = b.sealedMs + int64(b.key.DrawDelayMs)
@@ -318,9 +367,13 @@ func (m *model) followBallots(e *modelEvent) {
 		case b.ended:
 		case b.drawnMs == 0 && !slices.ContainsFunc(selling, inPhase):
 			b.ended = true
+			if b.sealedMs != 0 {
+				b.abandonedMs = m.wallMs
+			}
 			b.setState(holdfast.BallotAbandoned)
 		case b.state == holdfast.BallotOpen && b.key.ClosesMs <= m.wallMs:
 			b.sealedDates = selling
+			b.findCrowds()
 			b.setState(holdfast.BallotClosed)
 		case b.state == holdfast.BallotDecided:
 			b.ended = len(selling) == 0

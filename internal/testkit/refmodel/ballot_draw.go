@@ -29,7 +29,7 @@ func (m *model) ballotsWithWork() (all []*modelBallot) {
 	for _, e := range m.arrived {
 		all = append(all, filter(e.ballots, func(b *modelBallot) bool {
 			hasResult := b.state == holdfast.BallotDecided || b.state == holdfast.BallotAbandoned
-			hasNews := hasResult && (b.searchIsDue && !b.ended || !b.losersAreTold)
+			hasNews := hasResult && ((b.searchIsDue || b.remindersAreDue) && !b.ended || !b.losersAreTold)
 			return !m.suspended && !b.erased && (b.isUrgent() || b.mayBeErased() || hasNews)
 		})...)
 	}
@@ -68,6 +68,7 @@ func (m *model) stepBallot() {
 		b.erased = true
 		for _, x := range b.entries() {
 			x.person = nil
+			x.traits = holdfast.Traits{}
 		}
 	case b.state == holdfast.BallotClosed:
 		m.seal(b)
@@ -76,6 +77,7 @@ func (m *model) stepBallot() {
 	default:
 		m.serveEntries(b)
 		m.tellLosers(b)
+		m.sendReminders(b)
 	}
 }
 
@@ -93,6 +95,11 @@ func (m *model) seal(b *modelBallot) {
 				x.codeIn[b.halls[i]] = code
 			}
 			date.phase = present
+		}
+		x.banned = m.isBanned(b.host, x.traits)
+		x.excluded = x.excluded || x.banned
+		if network := x.traits[holdfast.Network]; b.crowded[network] && !x.excluded {
+			x.crowd = network
 		}
 	}
 	b.sealedMs = m.wallMs
@@ -136,13 +143,23 @@ func (m *model) accessOf(e *modelEvent, x *modelEntrant) (_ holdfast.AccessCode,
 }
 
 func (b *modelBallot) shuffle() {
-	b.drawn = b.entries()
-	for i := range b.drawn {
-		hash := sha256.Sum256(binary.BigEndian.AppendUint32(b.seed[:], uint32(i)))
-		ahead, _ := bits.Mul64(binary.BigEndian.Uint64(hash[:]), uint64(len(b.drawn)-i))
-		j := i + int(ahead)
-		b.drawn[i], b.drawn[j] = b.drawn[j], b.drawn[i]
+	rest := b.entries()
+	var deferred []*modelEntrant
+	for step := range len(rest) {
+		hash := sha256.Sum256(binary.BigEndian.AppendUint32(b.seed[:], uint32(step)))
+		j, _ := bits.Mul64(binary.BigEndian.Uint64(hash[:]), uint64(len(rest)))
+		x := rest[j]
+		if b.isDeferred(x, binary.BigEndian.Uint64(hash[8:])) {
+			deferred = slices.Insert(deferred, 0, x)
+			rest[j] = rest[len(rest)-1]
+			rest = rest[:len(rest)-1]
+		} else {
+			b.drawn = append(b.drawn, x)
+			rest[j] = rest[0]
+			rest = rest[1:]
+		}
 	}
+	b.drawn = append(b.drawn, deferred...)
 }
 
 // allocateSeats makes the first allocation in the sealed halls, and offers the awards that are still possible.
@@ -226,7 +243,8 @@ func (x *modelEntrant) selections(e *modelEvent) (selections []command.SeatSelec
 }
 
 func (m *model) mayOfferTo(e *modelEvent, x *modelEntrant) bool {
-	return x.isWaiting() && m.mayHoldMore(e, x) && !e.hasUsedQueueEntry(x.buyer) && !m.isOfferIDInUse(x.id.BallotOffer(e.id))
+	return x.isWaiting() && m.mayHoldMore(e, x) && m.checkPerson(e, x.traits, x.wish.TicketCount(), nil) == holdfast.OK &&
+		!e.hasUsedQueueEntry(x.buyer) && !m.isOfferIDInUse(x.id.BallotOffer(e.id))
 }
 
 // offerToEntry adds an entry's hold, and its mail. The time to pay begins when the mail has its turn.
@@ -255,6 +273,17 @@ func (m *model) tellLosers(b *modelBallot) {
 		}
 	}
 	b.losersAreTold = true
+}
+
+func (m *model) sendReminders(b *modelBallot) {
+	for _, x := range b.drawn {
+		if b.remindersAreDue && !b.ended && m.unpaidOffer(x) != nil {
+			mail := m.addEffect(b.host, modelEffect{kind: holdfast.EffectReceipt, reason: holdfast.NotificationBallotReminder, offer: x.id})
+			mail.notBefore = max(b.nextMailAt, m.clock)
+			b.nextMailAt = mail.notBefore + b.mailGap
+		}
+	}
+	b.remindersAreDue = false
 }
 
 // takeBackOffers lets the entries wait again whose unpaid offers are for a date that is being cancelled.

@@ -226,7 +226,7 @@ func (m *model) holdAgain(p *modelPayment) *modelHold {
 		h.setType(u, old.prices[u].Type)
 	}
 	if !e.validSelections(asked, extras) || pick.outcome != holdfast.OK || m.checkAndPrice(h, empty) != holdfast.OK ||
-		h.seatsPrice() != p.bill.price || h.bill(p.promo).extras != p.bill.extras {
+		h.seatsPrice() != p.bill.price || h.bill(p.promo).extras != p.bill.extras || m.checkPersonOf(h, p.traits) != holdfast.OK {
 		return nil
 	}
 	m.addHold(h, m.clock+1)

@@ -48,6 +48,7 @@ type modelEvent struct {
 	saleAtEnd     holdfast.SaleState
 	postponements []modelPostponement
 	messages      []modelMessage
+	decisions     map[holdfast.Group]holdfast.Decision
 	toTell        map[holdfast.NotificationReason]int // how many of the first orders are still to be notified
 	allocated     map[seatName]string                 // the seats that Allocate has put into an allocation
 	removedBlocks map[seatName]int                    // seats that were blocked when a description removed them
@@ -88,6 +89,7 @@ func (m *model) createEvent(c *command.PutEvent) holdfast.Outcome {
 		paidWith:      map[string]bool{},
 		persons:       map[holdfast.HoldID][]byte{},
 		codes:         map[holdfast.AccessCode]holdfast.CodeTerms{},
+		decisions:     map[holdfast.Group]holdfast.Decision{},
 		toTell:        map[holdfast.NotificationReason]int{},
 		allocated:     map[seatName]string{},
 		removedBlocks: map[seatName]int{},

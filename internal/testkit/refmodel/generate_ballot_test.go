@@ -43,6 +43,7 @@ func ballotRun(t *dice) ballotRunResult {
 	for len(d.events) < 3 {
 		d.setUpEvent(t)
 	}
+	needsFlood := soak.Enabled() && often(t, "a flood", 1, 8) // it makes a run ten times as long
 	for range 45 {
 		t.wallMs += one[int64](t, "time of day", 1, 50, 50, 100, 100)
 		if often(t, "the clock jumps", 1, 60) {
@@ -53,10 +54,26 @@ func ballotRun(t *dice) ballotRunResult {
 		d.goTo(e.shard)
 		if d.model.events[e.id] != nil {
 			d.helpBallot(t, e)
+			needsFlood = needsFlood && !d.flood(t, e)
 		}
 	}
 	d.endRun(t)
 	return ballotRunResult{d.reached, d.seen}
+}
+
+// flood sends enough entries of new buyers to make a network crowded, unless the first is refused. It reports whether it did.
+func (d *driver) flood(t *dice, e *modelEvent) bool {
+	entry := func() command.Command {
+		c := d.enterBallot(t, d.header(e.id), e).(*command.EnterBallot)
+		c.Buyer = holdfast.BuyerID{0xF1, byte(d.offers >> 8), byte(d.offers)}
+		c.Traits[holdfast.Mailbox] = holdfast.Trait(c.Buyer[:])
+		return c
+	}
+	if d.send(t, entry()) != holdfast.OK {
+		return false
+	}
+	d.apply(t, 0, 24, entry)
+	return true
 }
 
 // drawBallotPhases returns a ballot, usually after a sale and before another sale or ballot.
@@ -166,7 +183,10 @@ func (d *driver) enterBallot(t *dice, h command.Header, e *modelEvent) command.C
 	d.offers++
 	c := &command.EnterBallot{Header: h, Buyer: drawBuyer(t), Wish: d.ballotWish(t, e), Code: drawCode(t, e),
 		Entry:  holdfast.NewBallotEntryID(h.Event, time.UnixMilli(transcriptStart), [6]byte{0xBA, byte(d.offers >> 8), byte(d.offers)}),
-		Person: []byte(fmt.Sprint("entrant ", d.offers)), MailHash: holdfast.MailHash{1}}
+		Person: []byte(fmt.Sprint("entrant ", d.offers)), MailHash: holdfast.MailHash{1}, Traits: drawTraits(t)}
+	if often(t, "an own mailbox", 7, 8) {
+		c.Traits[holdfast.Mailbox] = holdfast.Trait(c.Buyer[:])
+	}
 	known := filter(d.holdIDs, holdfast.HoldID.IsBallotEntry)
 	switch {
 	case often(t, "a change", 1, 8):

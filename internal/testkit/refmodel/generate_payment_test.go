@@ -34,7 +34,8 @@ func (d *driver) beginPayment(t *dice, h command.Header, e *modelEvent) command.
 // nextAttempt returns the command with which the buyer begins to pay, or tries again.
 func (d *driver) nextAttempt(t *dice, h command.Header, held *modelHold) *command.BeginPayment {
 	c := &command.BeginPayment{Header: h, Buyer: held.buyer, Hold: held.id, Attempt: held.attempt + 1,
-		Capture: between(t, "capture", 0, holdfast.CaptureAutomatic), Promo: drawPromo(t), MailHash: drawMail(t)}
+		Capture: between(t, "capture", 0, holdfast.CaptureAutomatic), Promo: drawPromo(t), MailHash: drawMail(t),
+		Traits: drawTraits(t)}
 	c.Amount = held.event.money(held.due(c.Promo))
 	return c
 }
@@ -124,7 +125,7 @@ func saleKindFor(t *dice, held *modelHold) holdfast.SaleKind {
 // sale returns the command that sells the hold in the given way.
 func (d *driver) sale(t *dice, h command.Header, held *modelHold, kind holdfast.SaleKind) *command.Sell {
 	e := held.event
-	c := &command.Sell{Header: h, Hold: held.id, SaleKind: kind}
+	c := &command.Sell{Header: h, Hold: held.id, SaleKind: kind, Traits: drawTraits(t)}
 	if kind == holdfast.SoldByPayment {
 		c.Attempt = max(held.attempt, 1)
 		c.Mode = e.spec.PaymentRules.Mode
@@ -219,7 +220,7 @@ func (d *driver) reportUnmatchedPayment(t *dice, h command.Header, e *modelEvent
 	})
 	c := &command.ReportUnmatchedPayment{Header: h, Hold: p.hold, Attempt: p.attempt, Payment: d.drawRef(t, p),
 		Amount: drawAmount(t, e.money(p.total)), Captured: often(t, "captured", 3, 4),
-		Mode: e.spec.PaymentRules.Mode, Account: e.spec.PaymentRules.Account}
+		Mode: e.spec.PaymentRules.Mode, Account: e.spec.PaymentRules.Account, Card: drawTrait(t, holdfast.Card)}
 	c.Amount.AmountMinor = max(c.Amount.AmountMinor, 1)
 	if often(t, "another account", 1, 16) {
 		c.Account = "other"
@@ -265,6 +266,7 @@ func (d *driver) ackEffect(t *dice, h command.Header, e *modelEvent) command.Com
 		Effect:    x.id,
 		Amount:    e.money(x.amount),
 		ErrorCode: one(t, "code", "", "declined"),
+		Card:      traitOf(holdfast.Card, byte(x.id%5)),
 		Result: one(t, "result", holdfast.EffectDone, holdfast.EffectDone, holdfast.EffectFailed, holdfast.EffectFailed,
 			holdfast.EffectRetry, holdfast.EffectInProgress),
 	}

@@ -41,6 +41,7 @@ func drawQueueRules(t *dice) (l eventspec.QueueRules) {
 		IdleMs:        one[uint32](t, "idle", 0, 700, 20_000),
 		CallMs:        one[uint32](t, "call", 0, 600, 30_000),
 		OfferMs:       one[uint32](t, "offer", 0, 900, 30_000),
+		Unweighted:    often(t, "unweighted", 1, 8),
 		Identity:      one(t, "who", eventspec.Anonymous, eventspec.ByLink),
 	}
 	if often(t, "beacon", 1, 3) {
@@ -54,8 +55,10 @@ func drawQueueRules(t *dice) (l eventspec.QueueRules) {
 func (d *driver) joinBatch(t *dice, h command.Header, e *modelEvent) command.Command {
 	id := h.Event
 	var tree []holdfast.QueueKey
+	var networks []holdfast.Trait
 	for range between(t, "joiners", 1, 6) {
 		tree = append(tree, keyOf(one(t, "joiner", peopleNames...)))
+		networks = append(networks, drawTrait(t, holdfast.Network))
 	}
 	if forCodes := e.audience() == eventspec.ForCodes; often(t, "listed", 1, 3) ||
 		forCodes && often(t, "listed", 3, 4) {
@@ -67,11 +70,11 @@ func (d *driver) joinBatch(t *dice, h command.Header, e *modelEvent) command.Com
 				codes = append(codes, drawCode(t, e))
 			}
 		}
-		return &command.JoinBatch{Header: h, Leaves: leaves, Codes: codes}
+		return &command.JoinBatch{Header: h, Leaves: leaves, Codes: codes, Networks: networks}
 	}
 	root := draw.Root(leavesOf(id, tree))
 	d.model.keysByRoot[root] = tree
-	return &command.JoinBatch{Header: h, Count: uint16(len(tree)), Root: root}
+	return &command.JoinBatch{Header: h, Count: uint16(len(tree)), Root: root, Networks: networks}
 }
 
 // proof returns the Merkle proof of a random queue entry. Occasionally it returns an invalid proof on purpose.
@@ -104,6 +107,7 @@ func (m *model) proofOf(e *modelEvent, batch modelJoinBatch, i int) command.Proo
 	return command.Proof{
 		QueueNumber: holdfast.QueueNumber(int(batch.base) + i),
 		Key:         keys[i],
+		Network:     e.queue.networks[int(batch.base)+i],
 		Path:        pathIn(e.id, keys, i),
 	}
 }
@@ -154,7 +158,7 @@ func (d *driver) leaveQueue(t *dice, h command.Header, e *modelEvent) command.Co
 
 func (d *driver) joinWaitlist(t *dice, h command.Header, e *modelEvent) command.Command {
 	c := &command.JoinWaitlist{Header: h, Proof: d.proof(t, e), Section: holdfast.AnySection, Tier: holdfast.AnyTier,
-		Count: one[uint8](t, "count", 1, 1, 2, 2, 3, 5)}
+		Count: one[uint8](t, "count", 1, 1, 2, 2, 3, 5), Traits: drawTraits(t)}
 	if often(t, "in a section", 3, 4) {
 		c.Section = holdfast.SectionIndex(indexOrBeyond(t, "section", len(e.spec.Sections)))
 	}
@@ -181,7 +185,11 @@ func (d *driver) leaveWaitlist(t *dice, h command.Header, _ *modelEvent) command
 
 func (d *driver) claimOffer(t *dice, h command.Header, e *modelEvent) command.Command {
 	held := d.holdOf(t, e, func(h *modelHold) bool { return h.id.IsMailedOffer() })
-	return &command.ClaimOffer{Header: h, Hold: held.id, Buyer: drawBuyer(t)}
+	c := &command.ClaimOffer{Header: h, Hold: held.id, Buyer: drawBuyer(t), Entrant: drawBuyer(t)}
+	if x := e.entrantOffered(held.id); x != nil && often(t, "the winner", 3, 4) {
+		c.Entrant = x.buyer
+	}
+	return c
 }
 
 // people are the buyers of the random tests.

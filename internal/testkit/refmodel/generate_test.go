@@ -121,6 +121,9 @@ var generators = []generator{
 	{command.KindFor[command.EnterBallot](), "ballot", 8, (*driver).enterBallot},
 	{command.KindFor[command.LeaveBallot](), "ballot", 1, (*driver).leaveBallot},
 	{command.KindFor[command.DrawBallot](), "ballot", 1, (*driver).drawBallot},
+	{command.KindFor[command.RemindWinners](), "ballot", 1, (*driver).remindWinners},
+	{command.KindFor[command.DecideGroup](), "ballot", 1, (*driver).decideGroup},
+	{command.KindFor[command.DecideGroup](), "orders", 1, (*driver).decideGroup},
 
 	{command.KindFor[command.PutEvent](), "event", 8, (*driver).putEvent},
 	{command.KindFor[command.PublishEvent](), "event", 1, (*driver).publishEvent},

@@ -282,20 +282,25 @@ func (m *model) sweepOrders(e *modelEvent) {
 				continue
 			}
 			if reason == holdfast.NotificationEventCancelled {
-				tickets := h.order.ownTickets()
-				o := h.payer().order
-				paid := paidTickets(tickets)
-				if gets := m.refundInFull(h.payer(), paid); o.payment == nil && !o.onCredit && gets > 0 {
-					o.dueByHand = o.dueByHand + gets
-					h.order.payerOwes = h != h.payer()
-					o.unsentTickets = append(o.unsentTickets, numbersOf(paid)...)
-				}
-				m.voidMoved(h, tickets)
+				m.refundForOrganizer(h, h.order.ownTickets())
 				m.afterRefund(h.payer())
 			}
 			m.notify(h, modelEffect{reason: reason})
 		}
 	}
+	m.cancelBannedOrders(e)
 	m.sweepMessage(e)
 	clear(e.toTell)
+}
+
+// refundForOrganizer refunds tickets in full. What the provider has not collected, the organizer owes.
+func (m *model) refundForOrganizer(h *modelHold, tickets []*modelTicket) {
+	o := h.payer().order
+	paid := paidTickets(tickets)
+	if gets := m.refundInFull(h.payer(), paid); o.payment == nil && !o.onCredit && gets > 0 {
+		o.dueByHand = o.dueByHand + gets
+		h.order.payerOwes = h != h.payer()
+		o.unsentTickets = append(o.unsentTickets, numbersOf(paid)...)
+	}
+	m.voidMoved(h, tickets)
 }

@@ -58,7 +58,7 @@ type model struct {
 }
 
 // modelLimits has the sizes of the shard's tables.
-type modelLimits struct{ outcomes, events, pictures, codes, joinBatches, waitlist, ballotEntries, scans, unknownScans int }
+type modelLimits struct{ outcomes, events, pictures, codes, joinBatches, waitlist, ballotEntries, scans, unknownScans, decisions int }
 
 // modelOutcome is one record of the deduplication table.
 type modelOutcome struct {
@@ -239,6 +239,11 @@ func requestOf(c command.Command) string {
 	case *command.JoinWaitlist:
 		again.Offer = holdfast.HoldID{}
 		again.Person = make([]byte, min(len(again.Person), 1))
+		again.Traits = holdfast.Traits{}
+	case *command.BeginPayment:
+		again.Traits = holdfast.Traits{}
+	case *command.Sell:
+		again.Traits = holdfast.Traits{}
 	case *command.OfferTicket:
 		again.Version = 0
 		again.Transfer = holdfast.TransferID{}

@@ -131,7 +131,8 @@ func (m *model) ballotOrEmpty(e *modelEvent, phase int) *modelBallot {
 func (b *modelBallot) view(phase string) holdfast.Ballot {
 	v := holdfast.Ballot{Phase: phase, State: b.state, Ended: b.ended, Entries: len(b.entries()), Beacon: b.key.Beacon,
 		OpensAt: holdfast.WallTime(b.key.OpensMs), ClosesAt: holdfast.WallTime(b.key.ClosesMs), Digest: b.digest,
-		DrawnAt: holdfast.WallTime(b.drawnMs), DecidedAt: holdfast.WallTime(b.decidedMs)}
+		DrawnAt: holdfast.WallTime(b.drawnMs), DecidedAt: holdfast.WallTime(b.decidedMs),
+		AbandonedAt: holdfast.WallTime(b.abandonedMs), RemindedAt: holdfast.WallTime(b.remindedMs)}
 	for _, date := range b.dates() {
 		v.Dates = append(v.Dates, date.id)
 	}
@@ -143,6 +144,9 @@ func (b *modelBallot) view(phase string) holdfast.Ballot {
 	for _, x := range b.entries() {
 		v.Winners += min(len(x.award), 1)
 		v.Seats += len(x.award)
+		if x.banned {
+			v.Banned++
+		}
 		if x.offeredOn != nil {
 			v.Offers++
 		}
@@ -196,6 +200,7 @@ var ballotMilestones = []string{
 	"entry entered", "entry waiting", "entry offered", "entry bought", "entry missed", "entry withdrawn",
 	"record of a ballot that is sealed", "record of a ballot that is decided", "record of a ballot that is abandoned",
 	"beacon", "several dates", "erasure", "excluded entry", "award without an offer", "award with a code",
+	"banned entry",
 	"award with a wheelchair", "award of standing places", "award on a second choice of date", "offer of returned seats",
 }
 
@@ -208,6 +213,7 @@ func (d *driver) noteBallot(b *modelBallot) {
 	note("erasure", b.erased)
 	for _, x := range b.drawn {
 		note("excluded entry", x.excluded)
+		note("banned entry", x.banned)
 		note("offer of returned seats", x.offeredOn != nil && !x.won)
 		if x.award != nil {
 			note("award without an offer", !x.won)

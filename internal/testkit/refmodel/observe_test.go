@@ -339,7 +339,7 @@ func (d *driver) observeQueue(t *dice, m *fsm.Machine, e *modelEvent) {
 	}
 	for _, batch := range e.queue.joinBatches[max(len(e.queue.joinBatches)-3, 0):] { // proofs are slow to make
 		p := d.model.proofOf(e, batch, below(t, "entry", int(batch.count)))
-		entry, ok := m.QueueEntry(e.id, p.QueueNumber, p.Key, p.Path)
+		entry, ok := m.QueueEntry(e.id, &p)
 		if want := d.model.queueEntryView(e, &p); !ok || entry != want {
 			t.Fatalf("queue entry %d of %s: %t\n got %+v\nwant %+v", p.QueueNumber, e.id, ok, entry, want)
 		}

@@ -20,6 +20,7 @@ type modelOrder struct {
 	payment     *modelPayment // nil if the provider has no money for it
 	promo       holdfast.PromoCode
 	mail        holdfast.MailHash
+	traits      holdfast.Traits
 	corrections uint16 // of the mail address
 	soldMs      int64
 	onCredit    bool // sold with an open invoice, and not marked as paid
@@ -156,6 +157,7 @@ func (m *model) paidAgain(h *modelHold, p *modelPayment) {
 	delete(h.event.paidWith, o.ref)
 	h.event.paidWith[p.ref] = true
 	o.ref = p.ref
+	o.traits = p.traits
 	o.state = holdfast.OrderCapturing
 	h.deadline = 0
 	if o.corrections == 0 {

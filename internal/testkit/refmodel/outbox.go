@@ -195,7 +195,9 @@ func (m *model) effectFailed(x *modelEffect, c *command.AckEffect) {
 	case x.kind == holdfast.EffectCapture:
 		m.paymentFailed(p)
 	case x.kind == holdfast.EffectVoid && c.Amount.AmountMinor > 0: // the buyer had been charged
-		if h := m.waitingHold(p); h != nil && p.state == holdfast.PaymentBegun && c.Amount.AmountMinor == p.total {
+		p.traits[holdfast.Card] = cmp.Or(c.Card, p.traits[holdfast.Card])
+		h := m.waitingHold(p)
+		if h != nil && p.state == holdfast.PaymentBegun && c.Amount.AmountMinor == p.total && m.checkPersonOf(h, p.traits) == holdfast.OK {
 			m.sellPaid(h, p)
 		} else {
 			m.capturedWithoutOrder(p, c.Amount.AmountMinor)

@@ -22,6 +22,7 @@ const (
 		hold_too_large buyer_over_limit seat_restricted seat_sold seat_in_payment seat_held not_enough sold_out
 		wish_unmet seat_orphaned extra_unavailable wheelchair_limit companion_alone `
 	ofQueue  = ofEvent + " queue_not_open queue_ended "
+	ofPerson = " buyer_banned mailbox_over_limit "
 	ofTicket = ofEvent + " order_unknown seat_not_in_order ticket_not_valid "
 )
 
@@ -40,12 +41,12 @@ var possibleOutcomes = map[string]string{
 	"cancel_invoice":    ofEvent + "order_unknown invoice_not_open ticket_used",
 
 	"begin_payment": ofOwnHold + `event_closed attempt_stale amount_mismatch payments_paused attempt_over
-		attempts_exhausted amount_too_small promo_unknown promo_used_up`,
+		attempts_exhausted amount_too_small promo_unknown promo_used_up` + ofPerson + "card_over_limit",
 	"cancel_payment": ofHold + "hold_not_yours hold_already_sold",
 	"attach_payment": ofEvent + "payment_reused payment_unknown",
 	"fail_payment":   ofEvent + "payment_reused payment_unknown payment_in_use",
 	"sell": ofHold + `hold_in_payment hold_already_sold attempt_stale amount_mismatch payment_reused payment_required
-		attempt_over promo_unknown promo_used_up payment_account_mismatch invoice_refused`,
+		attempt_over promo_unknown promo_used_up payment_account_mismatch invoice_refused` + ofPerson + "card_over_limit",
 	"report_unmatched_payment": ofEvent + "amount_mismatch payment_reused payment_account_mismatch payment_in_use",
 	"dispute":                  ofEvent + "amount_mismatch payment_unknown order_not_paid disputes_full",
 	"report_refunds":           ofEvent + "amount_mismatch payment_unknown order_not_paid refund_pending ledger_full",
@@ -96,18 +97,21 @@ var possibleOutcomes = map[string]string{
 	"draw":          ofQueue + "event_closed queue_conflict beacon_pending beacon_invalid",
 	"advance_queue": ofQueue + notOnSale + "queue_not_drawn queue_paused",
 	"start_session": ofQueue + `event_closed queue_not_drawn queue_proof_invalid queue_entry_used turn_pending turn_missed
-		queue_paused sessions_full buyer_has_hold`,
+		queue_paused sessions_full buyer_has_hold turn_deferred buyer_banned`,
 	"set_queue":   ofQueue + "queue_conflict",
 	"leave_queue": ofEvent + "queue_not_open queue_proof_invalid queue_entry_used buyer_has_hold",
 	"join_waitlist": ofQueue + notOnSale + `ballot_only queue_not_drawn queue_proof_invalid queue_entry_used session_required
-		code_required selection_invalid hold_too_large buyer_has_hold buyer_over_limit waitlist_not_needed waitlist_full`,
+		code_required selection_invalid hold_too_large buyer_has_hold buyer_over_limit waitlist_not_needed waitlist_full
+		buyer_banned`,
 	"leave_waitlist": ofEvent + "queue_not_open",
 	"claim_offer":    ofOwnHold + "buyer_has_hold buyer_cooling_down buyer_over_limit",
 
 	"enter_ballot": ofEvent + notOnSale + `ballot_not_open code_required code_invalid code_used_up selection_invalid
-		hold_too_large buyer_over_limit ballot_full wheelchair_limit companion_alone`,
-	"leave_ballot": ofEvent,
-	"draw_ballot":  ofEvent + "event_paused ballot_not_open beacon_pending beacon_invalid",
+		hold_too_large buyer_over_limit ballot_full wheelchair_limit companion_alone mailbox_has_entry` + ofPerson,
+	"leave_ballot":   ofEvent,
+	"remind_winners": ofEvent + "ballot_not_open",
+	"decide_group":   ofEvent + "decisions_full",
+	"draw_ballot":    ofEvent + "event_paused ballot_not_open beacon_pending beacon_invalid",
 
 	"offload_event":  ofEvent + "event_not_finished payments_paused",
 	"finish_offload": "event_moved event_changed",

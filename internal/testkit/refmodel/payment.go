@@ -27,6 +27,7 @@ type modelPayment struct {
 	bill   modelBill
 	promo  holdfast.PromoCode
 	mail   holdfast.MailHash
+	traits holdfast.Traits
 	ledger holdfast.Ledger // without Capturing, NetSales and RetainedFees, which follow from the order
 
 	order   *modelHold
@@ -114,11 +115,14 @@ func (m *model) beginPayment(e *modelEvent, c *command.BeginPayment) holdfast.Ou
 	if outcome != holdfast.OK || c.Attempt == h.attempt {
 		return outcome
 	}
+	if outcome := m.checkPersonOf(h, h.buyersTraits(c.Traits)); outcome != holdfast.OK && h.order == nil {
+		return outcome
+	}
 	if e.takesPayments() {
 		m.abandonAttempt(h)
 		p := &modelPayment{event: e, hold: h.id, attempt: c.Attempt, state: holdfast.PaymentBegun, epoch: m.epoch,
 			capture: cmp.Or(c.Capture, holdfast.CaptureManual), total: c.Amount.AmountMinor, mail: c.MailHash,
-			startedMs: m.wallMs}
+			traits: h.buyersTraits(c.Traits), startedMs: m.wallMs}
 		if h.order == nil {
 			p.bill = h.bill(c.Promo)
 			p.promo = c.Promo
@@ -218,18 +222,23 @@ func (m *model) cancelPayment(e *modelEvent, c *command.CancelPayment) holdfast.
 	if _, outcome := m.openHold(e, c.Hold, c.Buyer); outcome != holdfast.HoldInPayment {
 		return outcome
 	}
-	h := m.holds[c.Hold]
+	m.cancelAttempt(m.holds[c.Hold])
+	return holdfast.OK
+}
+
+func (m *model) cancelAttempt(h *modelHold) {
 	if p := h.attemptInProgress(); p != nil {
 		p.wanted = nil
 	}
-	if h.state != holdfast.HoldPaying {
+	if h.order == nil && h.state != holdfast.HoldPaying {
 		m.expire(h)
-		return holdfast.OK
+		return
 	}
 	m.abandonAttempt(h)
-	h.state = holdfast.HoldHeld
-	e.setUnits(h.units, h, holdfast.Held)
-	return holdfast.OK
+	if h.order == nil {
+		h.state = holdfast.HoldHeld
+		h.event.setUnits(h.units, h, holdfast.Held)
+	}
 }
 
 // payDeadlinePassed starts the grace period of a hold in payment, unless its attempt has ended.
@@ -342,9 +351,19 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 	if outcome := m.checkSale(h, c); outcome != holdfast.OK {
 		return outcome
 	}
+	traits := h.traitsAtSale(p, c)
+	if online && p != nil {
+		p.ref = c.Payment
+		p.traits = traits
+	}
+	if outcome := m.checkPersonOf(h, traits); outcome != holdfast.OK {
+		if online && p != nil {
+			m.cancelAttempt(h)
+		}
+		return outcome
+	}
 	switch {
 	case online && e.takesPayments():
-		p.ref = c.Payment
 		m.sellPaid(h, p)
 		if p.current != nil && c.CaptureBeforeMs != 0 {
 			p.current.deadlineMs = m.wallMs + max(c.CaptureBeforeMs-m.wallMs, 0)/7*6
@@ -352,11 +371,11 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 		return holdfast.OK
 	case p != nil: // the attempt costs nothing
 		e.payments = without(e.payments, p)
-		m.makeOrder(h, &modelOrder{kind: c.SaleKind, promo: p.promo, mail: p.mail}, p.bill)
+		m.makeOrder(h, &modelOrder{kind: c.SaleKind, promo: p.promo, mail: p.mail, traits: traits}, p.bill)
 	default:
 		h.usesPromo = c.Promo
 		m.makeOrder(h, &modelOrder{kind: c.SaleKind, ref: c.Payment, promo: c.Promo, mail: c.MailHash,
-			onCredit: c.InvoiceOpen}, h.saleBill(c))
+			traits: traits, onCredit: c.InvoiceOpen}, h.saleBill(c))
 	}
 	m.ticketsIssued(h)
 	return holdfast.OK
@@ -427,7 +446,7 @@ func (m *model) checkSale(h *modelHold, c *command.Sell) holdfast.Outcome {
 // sellPaid makes an order of the hold with an authorised or captured payment, or gives an unpaid order a new one.
 func (m *model) sellPaid(h *modelHold, p *modelPayment) {
 	if h.order == nil {
-		m.makeOrder(h, &modelOrder{kind: holdfast.SoldByPayment, ref: p.ref, promo: p.promo, mail: p.mail}, p.bill)
+		m.makeOrder(h, &modelOrder{kind: holdfast.SoldByPayment, ref: p.ref, promo: p.promo, mail: p.mail, traits: p.traits}, p.bill)
 	} else {
 		m.paidAgain(h, p)
 	}
@@ -476,6 +495,7 @@ func (m *model) reportUnmatchedPayment(e *modelEvent, c *command.ReportUnmatched
 	switch {
 	case p.hasMoney():
 	case c.Captured:
+		p.traits[holdfast.Card] = c.Card
 		m.capturedWithoutOrder(p, c.Amount.AmountMinor)
 	case p.state != holdfast.PaymentVoidPending:
 		m.void(p)

@@ -35,7 +35,14 @@ func (m *model) erasePerson(e *modelEvent, c *command.ErasePerson) holdfast.Outc
 		m.removeFromWaitlist(e, w.buyer)
 	}
 	if b, x := m.findEntry(c.Hold); x != nil && c.Hold.Event() == e.id {
+		m.eraseTraits(e, &x.traits)
 		b.withdraw(x)
+	}
+	if h := m.findOrder(e, c.Hold.Order()); h != nil {
+		m.eraseTraits(e, &h.order.traits)
+	}
+	for _, p := range filter(e.payments, func(p *modelPayment) bool { return p.hold == c.Hold }) {
+		p.traits = holdfast.Traits{}
 	}
 	if h := m.findOrder(e, c.Hold.Order()); h != nil && (h.hasAddress() || e.persons[c.Hold] != nil) {
 		m.callWebhook(h, modelEffect{reason: holdfast.NotificationErased})

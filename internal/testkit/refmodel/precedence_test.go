@@ -428,8 +428,7 @@ var precedenceCases = map[string][]precedenceStep{
 	},
 	"draw a ballot": {
 		{holdfast.EventUnknown, "evt_2 draw-ballot round 1", ""},
-		{holdfast.EventPaused, "draw-ballot round 1", ballotEvent + "\nat 10s\ncodes often\nenter ann 1 code=often\npause"},
-		{holdfast.BallotNotOpen, "draw-ballot round 1", "open"},
+		{holdfast.BallotNotOpen, "draw-ballot round 1", ballotEvent + "\nat 10s\ncodes often\nenter ann 1 code=often\npause"},
 		{holdfast.BeaconPending, "draw-ballot round 1", "at 20s"},
 		{holdfast.BeaconInvalid, "draw-ballot round 1", "at 21s"},
 		{holdfast.OK, "draw-ballot", ""},

@@ -33,6 +33,9 @@ func TestMachineAgainstTheModel(t *testing.T) {
 	t.Run("directed ballot", func(t *testing.T) { directedBallot(newDice(t, 0), reached) })
 	t.Run("directed ballot move", func(t *testing.T) { directedBallotMove(newDice(t, 0), reached) })
 	t.Run("directed ballot for wheelchairs", func(t *testing.T) { directedBallotForWheelchairs(newDice(t, 0), reached) })
+	t.Run("directed limits per person", func(t *testing.T) { directedLimits(newDice(t, 0), reached) })
+	t.Run("directed networks", func(t *testing.T) { directedNetworks(newDice(t, 0), reached) })
+	t.Run("directed ballot with a tout", func(t *testing.T) { directedBallotWithTout(newDice(t, 0), reached) })
 	t.Run("ballots", func(t *testing.T) { playBallots(t, reached) })
 	results, isComplete := playSeeds(t, runs, randomRun)
 	for _, ofRun := range results {

@@ -3,6 +3,7 @@ package refmodel
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -26,19 +27,28 @@ type modelQueue struct {
 	drawnWithoutBeacon          bool                  // the beacon's value did not arrive in time
 	seed                        [32]byte
 	joinBatches                 []modelJoinBatch
-	issued                      uint32                 // queue numbers issued so far
-	calledUpTo, tail            holdfast.QueuePosition // the first position not called yet; the first unused one
-	calls                       []modelCall
-	rateCredit                  uint64 // token bucket of the rate limit, in millionths of a visitor
-	rateCreditAt                holdfast.Clock
-	ceiling, rate               uint32 // an operator's limits on sessions and calls per second; 0: use the rules
-	turnClockStopped            bool   // turns do not expire, because the queue or the sale is not running
-	stoppedAt                   holdfast.Clock
-	requeuedTurns               uint32 // number of missed turns
-	deleted                     uint32 // entries that were deleted a day after the sale closed
-	closedMs                    int64  // when the sale closed
-	offers                      uint64 // waitlist offers made so far
-	visitors                    map[holdfast.BuyerID]*modelVisitor
+	issued                      uint32                    // queue numbers issued so far
+	networks                    []holdfast.Trait          // of each entry; zero if it is not known
+	turns                       map[holdfast.Trait]uint32 // sessions that each network has started
+	weights                     draw.Weights
+	deferred                    uint32 // positions at the end of the draw
+	// The period of the queue's patience in which each session began, the current period, and how long that has lasted.
+	arrivals  []uint64
+	period    uint64
+	periodAge time.Duration
+
+	calledUpTo, tail holdfast.QueuePosition // the first position not called yet; the first unused one
+	calls            []modelCall
+	rateCredit       uint64 // token bucket of the rate limit, in millionths of a visitor
+	rateCreditAt     holdfast.Clock
+	ceiling, rate    uint32 // an operator's limits on sessions and calls per second; 0: use the rules
+	turnClockStopped bool   // turns do not expire, because the queue or the sale is not running
+	stoppedAt        holdfast.Clock
+	requeuedTurns    uint32 // number of missed turns
+	deleted          uint32 // entries that were deleted a day after the sale closed
+	closedMs         int64  // when the sale closed
+	offers           uint64 // waitlist offers made so far
+	visitors         map[holdfast.BuyerID]*modelVisitor
 	// Moving averages, scaled by 65,536: the fraction of visitors who use their turn, the number of seats per order,
 	// and the fraction of holds that end in a sale.
 	showRate, unitsPerOrder, payRate int64
@@ -69,6 +79,7 @@ func (e *modelEvent) listedEntry(key holdfast.QueueKey) (command.JoinedEntry, bo
 			return command.JoinedEntry{
 				QueueNumber: holdfast.QueueNumber(b.base + uint32(i)),
 				Index:       uint16(i),
+				Network:     e.queue.networks[int(b.base)+i],
 				Path:        pathIn(e.id, b.listed, i),
 			}, true
 		}
@@ -146,6 +157,7 @@ func (m *model) openQueue(e *modelEvent, c *command.OpenQueue) holdfast.Outcome 
 		visitors:      map[holdfast.BuyerID]*modelVisitor{},
 		rateCreditAt:  m.clock,
 		joinedWith:    map[holdfast.QueueKey]holdfast.AccessCode{},
+		turns:         map[holdfast.Trait]uint32{},
 		showRate:      65536,
 		unitsPerOrder: 2 * 65536,
 		payRate:       65536 * 7 / 10,
@@ -177,6 +189,9 @@ func (m *model) joinBatch(e *modelEvent, c *command.JoinBatch) holdfast.Outcome 
 	}
 	b := modelJoinBatch{base: q.issued, count: uint32(c.Count), root: c.Root}
 	joinedWith := maps.Clone(q.joinedWith)
+	given := make([]holdfast.Trait, int(c.Count)+len(c.Leaves))
+	copy(given, c.Networks)
+	networks := slices.Clone(given[:c.Count])
 	for i, leaf := range c.Leaves {
 		key := m.keysByLeaf[leaf]
 		_, joined := e.listedEntry(key)
@@ -185,6 +200,7 @@ func (m *model) joinBatch(e *modelEvent, c *command.JoinBatch) holdfast.Outcome 
 			continue
 		}
 		b.listed = append(b.listed, key)
+		networks = append(networks, given[slices.Index(c.Leaves, leaf)])
 		if e.audience() == eventspec.ForCodes && len(c.Codes) > 0 {
 			joinedWith[key] = c.Codes[i]
 		}
@@ -203,6 +219,7 @@ func (m *model) joinBatch(e *modelEvent, c *command.JoinBatch) holdfast.Outcome 
 	q.joinedWith = joinedWith
 	q.joinBatches = append(q.joinBatches, b)
 	q.issued += b.count
+	q.networks = append(q.networks, networks...)
 	q.tail = max(q.tail, holdfast.QueuePosition(q.issued))
 	q.changed = true
 	return holdfast.OK
@@ -252,6 +269,7 @@ func (m *model) freeze(e *modelEvent) {
 	e.queue.state = holdfast.QueueFrozen
 	e.queue.frozenMs = m.wallMs
 	e.queue.cohortSize = e.queue.issued
+	m.weighQueue(e)
 	e.queue.changed = true
 }
 
@@ -304,7 +322,7 @@ func (q *modelQueue) chain(event holdfast.EventID) draw.Hash {
 			})
 		}
 	}
-	return chain
+	return q.weights.Seal(chain)
 }
 
 func (m *model) draw(e *modelEvent, c *command.Draw) holdfast.Outcome {
@@ -424,9 +442,9 @@ func (e *modelEvent) announceQueue() {
 }
 
 // drawnPosition returns the position that the draw gives to an entry. One made after the cut-off has its number.
-func (q *modelQueue) drawnPosition(number holdfast.QueueNumber, key holdfast.QueueKey) holdfast.QueuePosition {
-	if uint32(number) >= q.cohortSize {
-		return holdfast.QueuePosition(number)
+func (q *modelQueue) drawnPosition(p *command.Proof) holdfast.QueuePosition {
+	if uint32(p.QueueNumber) >= q.cohortSize {
+		return holdfast.QueuePosition(p.QueueNumber)
 	}
-	return draw.Position(q.seed, q.cohortSize, number, key)
+	return q.weights.Position(q.seed, q.cohortSize, q.deferred, p.QueueNumber, p.Key, p.Network)
 }

@@ -139,7 +139,7 @@ func (m *model) entryView(e *modelEvent, p *command.Proof) modelEntry {
 			}
 		}
 	case out.Drawn:
-		out.Position = q.drawnPosition(p.QueueNumber, p.Key)
+		out.Position = q.drawnPosition(p)
 		out.State, out.Until = m.turnState(e, out.Position)
 	}
 	if out.Drawn && out.Position > out.CalledUpTo {

@@ -82,6 +82,8 @@ var ruleOf = byKind(
 	forShard((*model).enterBallot),
 	forEvent((*model).leaveBallot),
 	forEvent((*model).drawBallot),
+	forEvent((*model).remindWinners),
+	forLiveEvent((*model).decideGroup),
 
 	forShard(func(*model, *modelEvent, *command.HashState) holdfast.Outcome { return holdfast.OK }),
 )

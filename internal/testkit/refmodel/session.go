@@ -33,7 +33,7 @@ func (m *model) startSession(e *modelEvent, c *command.StartSession) holdfast.Ou
 	case v != nil && (v.state == holdfast.EntryFinished || v.state == holdfast.EntryLeft):
 		return holdfast.QueueEntryUsed
 	}
-	position := q.drawnPosition(c.QueueNumber, c.Key)
+	position := q.drawnPosition(&c.Proof)
 	if v != nil {
 		position = v.position
 	}
@@ -41,6 +41,13 @@ func (m *model) startSession(e *modelEvent, c *command.StartSession) holdfast.Ou
 	switch {
 	case turn == holdfast.EntryWaiting:
 		return holdfast.TurnPending
+	case (v == nil || v.state == holdfast.EntryWaiting) && e.givesWay(position, c.Network):
+		q.answerCall(position)
+		v = m.ensureVisitor(e, &c.Proof)
+		q.moveToBack(v)
+		v.state = holdfast.EntryRequeued
+		q.changed = true
+		return holdfast.TurnDeferred
 	case turn == holdfast.EntryNoShow && (v == nil || v.state != holdfast.EntryOffered):
 		m.requeue(e, m.ensureVisitor(e, &c.Proof))
 		return holdfast.TurnMissed
@@ -50,12 +57,15 @@ func (m *model) startSession(e *modelEvent, c *command.StartSession) holdfast.Ou
 		return holdfast.SessionsFull
 	case v == nil && len(e.spec.Phases) > 0 && len(m.unsoldHolds(e, buyer)) > 0:
 		return holdfast.BuyerHasHold
+	case m.isBanned(e, holdfast.Traits{holdfast.Network: c.Network}):
+		return holdfast.BuyerBanned
 	}
+
 	v = m.ensureVisitor(e, &c.Proof)
-	for i := range q.calls {
-		if call := &q.calls[i]; !call.expired && call.from <= position && position < call.end {
-			call.arrived++
-		}
+	q.answerCall(position)
+	q.arrivals = append(q.arrivals, q.period)
+	if slices.Contains(q.networks, c.Network) {
+		q.turns[c.Network]++
 	}
 	q.totals.Arrived++
 	rules := e.queueRules()
@@ -64,6 +74,15 @@ func (m *model) startSession(e *modelEvent, c *command.StartSession) holdfast.Ou
 	v.sessionEnd = m.clock.Add(ms(rules.SessionMs))
 	v.idleDeadline = m.clock.Add(ms(rules.IdleMs))
 	return holdfast.OK
+}
+
+// answerCall notes that the queue no longer expects the visitor at a position.
+func (q *modelQueue) answerCall(position holdfast.QueuePosition) {
+	for i := range q.calls {
+		if call := &q.calls[i]; !call.expired && call.from <= position && position < call.end {
+			call.arrived++
+		}
+	}
 }
 
 // hasTurn reports whether the queue allows a buyer to choose seats.
@@ -129,7 +148,7 @@ func (m *model) ensureVisitor(e *modelEvent, p *command.Proof) *modelVisitor {
 	if v == nil {
 		v = &modelVisitor{number: p.QueueNumber}
 		if q.drawn {
-			v.position = q.drawnPosition(p.QueueNumber, p.Key)
+			v.position = q.drawnPosition(p)
 		}
 		q.visitors[p.Key.Buyer()] = v
 		q.changed = true
@@ -306,6 +325,10 @@ func (m *model) advanceQueue(e *modelEvent, c *command.AdvanceQueue) holdfast.Ou
 	}
 	elapsedMicros := uint64(min(q.rateCreditAt.Until(m.clock), time.Second) / time.Microsecond)
 	q.rateCredit = min(q.rateCredit+elapsedMicros*uint64(e.rate()), 1_000_000*uint64(max(e.rate(), 1)))
+	q.periodAge += time.Duration(elapsedMicros) * time.Microsecond
+	for period := (ms(rules.IdleMs) / 16).Truncate(time.Microsecond); q.periodAge >= period; q.periodAge -= period {
+		q.period++
+	}
 	n, limitedBy := m.countCallable(e, c)
 	q.changed = q.changed || limitedBy != q.lastAdvance.LimitedBy
 	q.rateCreditAt = m.clock
@@ -373,8 +396,15 @@ func (m *model) countCallable(e *modelEvent, c *command.AdvanceQueue) (uint32, h
 	if free*100 > all {
 		buyersForStock = free * 65536 * 12 / 10 / units
 	}
-	withoutHold := int64(m.browsing(e)) + expected
+	recent := filter(q.arrivals, func(period uint64) bool { return q.period-period < 8 })
+	withoutHold := min(int64(m.browsing(e)), int64(len(recent))) + expected
 	forStock := max(buyersForStock-withoutHold, 0) * 65536 / show
+	// Deferred entries wait until those before them have chosen, unless everyone could have a full order.
+	toFront := int64(q.cohortSize-q.deferred) - int64(q.calledUpTo)
+	isEnough := free >= (withoutHold+int64(q.deferred))*int64(e.rules().SeatsPerHold)
+	if q.deferred > 0 && !isEnough && (toFront > 0 || toFront == 0 && withoutHold > 0) {
+		forStock = min(forStock, toFront)
+	}
 	forCeiling := max(int64(e.ceiling())-sessions-expected, 0) * 65536 / show
 	n := min(int64(c.Count), forStock, forCeiling)
 	by := holdfast.LimitedByCeiling

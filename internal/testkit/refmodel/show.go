@@ -154,7 +154,7 @@ func (m *model) moveTickets(e *modelEvent, c *command.MoveTickets) holdfast.Outc
 	for u, price := range held.prices {
 		held.prices[u] = holdfast.SeatPrice{Type: price.Type}
 	}
-	o := &modelOrder{kind: holdfast.SoldByMove, mail: c.MailHash, paidBy: h.payer()}
+	o := &modelOrder{kind: holdfast.SoldByMove, mail: c.MailHash, traits: h.order.traits, paidBy: h.payer()}
 	m.makeOrder(held, o, held.bill(holdfast.PromoCode{}))
 	date.holdsOf[held.buyer] = without(date.holdsOf[held.buyer], held)
 	date.holdsOf[h.buyer] = append(date.holdsOf[h.buyer], held)

@@ -260,7 +260,7 @@ func (s *transcript) showQueue() string {
 
 func (s *transcript) showQueueEntry(name string) string {
 	p := s.proof(name)
-	v, ok := s.machine.QueueEntry(1, p.QueueNumber, p.Key, p.Path)
+	v, ok := s.machine.QueueEntry(1, &p)
 	if !ok {
 		return "  no such place\n"
 	}
@@ -298,7 +298,7 @@ func (s *transcript) showRecord() string {
 	fmt.Fprintf(&b, "  proves the order of %d entries in %d headers\n", r.Participants, len(r.Batches))
 	for _, name := range slices.Sorted(maps.Keys(s.tickets)) {
 		p := s.proof(name)
-		if position, err := draw.VerifyEntry(r, p.QueueNumber, p.Key, p.Path); err == nil {
+		if position, err := draw.VerifyEntry(r, p.QueueNumber, p.Key, p.Network, p.Path); err == nil {
 			fmt.Fprintf(&b, "  %s has entry %d at position %d\n", name, p.QueueNumber, position)
 		}
 	}

@@ -285,7 +285,8 @@ func (m *model) withdrawReturn(e *modelEvent, c *command.WithdrawReturn) holdfas
 		return holdfast.TicketNotValid
 	case t == nil || !h.awaitsResale(t):
 		return outcome
-	case !t.Extra && limit > 0 && m.ticketsInShow(e, h.buyer) >= limit:
+	case !t.Extra && limit > 0 && m.ticketsInShow(e, h.buyer) >= limit,
+		!t.Extra && m.checkPerson(e, h.order.traits, len(e.withoutExtras(h.units))+1, h) != holdfast.OK:
 		return holdfast.BuyerOverLimit
 	case e.units[t.Seat].state != holdfast.Free:
 		return holdfast.SeatTaken

@@ -17,6 +17,7 @@ import (
 // modelFor returns the model of an empty machine with the given configuration.
 func modelFor(cfg fsm.Config) *model {
 	return newModel(cfg.Shard, modelLimits{
+		decisions:    cmp.Or(cfg.TablesMax, holdfast.DecisionsMax),
 		outcomes:     cmp.Or(cfg.OutcomesMax, fsm.OutcomesMaxDefault),
 		events:       cmp.Or(cfg.TablesMax, holdfast.EventsInMemoryMax),
 		pictures:     cmp.Or(cfg.TablesMax-min(cfg.TablesMax, 1), 128),
@@ -108,6 +109,12 @@ func (m *model) queueView(e *modelEvent) holdfast.Queue {
 	v.Seed = q.seed
 	if q.frozen {
 		v.DrawnEntries = q.cohortSize
+		v.DeferredEntries = q.deferred
+		for _, n := range q.weights.Crowded {
+			if !holdfast.MayBeCrowded(v.Crowded, n.ID) {
+				v.Crowded += n.ID.String()[:2]
+			}
+		}
 		v.Chain = q.chain(e.id)
 		if rules.Beacon.Kind != holdfast.BeaconNone {
 			v.BeaconRound = max(rules.Beacon.Round, rules.Beacon.RoundAfter(q.frozenMs))

@@ -22,6 +22,7 @@ type modelWaiter struct {
 	count      uint8
 	wheelchair bool
 	offer      holdfast.HoldID // the id of the future offer, if it is to be mailed
+	traits     holdfast.Traits
 }
 
 func (w *modelWaiter) byMail() bool { return !w.offer.IsZero() }
@@ -63,9 +64,12 @@ func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Ou
 		return holdfast.EventUnknown
 	}
 	w := &modelWaiter{buyer: c.Key.Buyer(), section: c.Section, tier: c.Tier, count: c.Count, offer: c.Offer,
-		wheelchair: c.Wheelchair}
+		wheelchair: c.Wheelchair, traits: visitorTraits(c.Traits)}
 	if outcome := cmp.Or(m.checkTurnForWaitlist(e, c), m.checkWaiter(e, w)); outcome != 0 {
 		return outcome
+	}
+	if m.isBanned(e, w.traits) {
+		return holdfast.BuyerBanned
 	}
 	if !c.WithoutEntry {
 		m.ensureVisitor(e, &c.Proof)
@@ -77,6 +81,8 @@ func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Ou
 		old := e.waitlist[rank]
 		if w.byMail() {
 			delete(e.persons, old.offer)
+		} else {
+			w.traits = old.traits
 		}
 		w.position = old.position
 		w.offer = cmp.Or(w.offer, old.offer)
@@ -301,7 +307,7 @@ func (m *model) claimOffer(e *modelEvent, c *command.ClaimOffer) holdfast.Outcom
 	switch {
 	case outcome != holdfast.OK:
 		return outcome
-	case !h.id.IsMailedOffer():
+	case !h.id.IsMailedOffer(), e.entrantOffered(h.id) != nil && e.entrantOffered(h.id).buyer != c.Entrant:
 		return holdfast.HoldNotYours
 	case h.order != nil:
 		return holdfast.HoldAlreadySold

@@ -103,6 +103,7 @@ func Any(t *rapid.T) eventspec.Spec {
 		h.Enabled = rapid.Bool().Draw(t, "on")
 		h.HoursBefore = rapid.Uint16Max(eventspec.HoursBeforeMax).Draw(t, "hours")
 	}
+	s.CodesHoursBefore = rapid.Uint16Max(eventspec.HoursBeforeMax).Draw(t, "codes")
 	s.WaitlistOfferMs = rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "offer")
 	if from := rapid.Int64Range(0, eventspec.InstantMsMax).Draw(t, "postponed"); from != 0 &&
 		from != s.Details.Starts.UnixMs {
@@ -517,6 +518,7 @@ func queueRules(t *rapid.T) (l eventspec.QueueRules) {
 		OfferMs:       rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "offer"),
 		Identity:      eventspec.Identity(rapid.Uint8Max(3).Draw(t, "who")),
 		Challenge:     eventspec.Challenge(rapid.Uint8Max(2).Draw(t, "challenge")),
+		Unweighted:    rapid.Bool().Draw(t, "unweighted"),
 	}
 	if l.Challenge == eventspec.ChallengeWork {
 		l.WorkBits = rapid.Uint8Range(1, eventspec.WorkBitsMax).Draw(t, "work")

@@ -25,6 +25,7 @@ type QueueEntry struct {
 	Ahead        int64    `json:"ahead"`
 	Token        string   `json:"token"`
 	Key          string   `json:"key"`
+	Network      string   `json:"network"`
 	Proof        []string `json:"proof"`
 	NextPollMs   int64    `json:"next_poll_ms"`
 	Availability string   `json:"availability"` // whether tickets are likely to be left at the visitor's turn
@@ -35,7 +36,10 @@ type QueueEntry struct {
 // Join joins the queue, or returns the existing entry.
 func (v *Visitor) Join(ctx context.Context) (QueueEntry, error) {
 	var entry QueueEntry
-	err := v.call(ctx, http.MethodPost, v.eventPath("/queue"), "", map[string]string{"secret": v.secret}, &entry)
+	request, err := v.answerChallenge(ctx, "/queue/challenge?secret="+v.secret, fields{"secret": v.secret})
+	if err == nil {
+		err = v.call(ctx, http.MethodPost, v.eventPath("/queue"), "", request, &entry)
+	}
 	v.storeToken(&entry)
 	return entry, err
 }
@@ -56,6 +60,12 @@ func (v *Visitor) storeToken(entry *QueueEntry) {
 
 func (v *Visitor) Leave(ctx context.Context) error {
 	return v.call(ctx, http.MethodDelete, v.eventPath("/queue/entry"), "", nil, nil)
+}
+
+// ReportActivity keeps the visitor's session from ending as idle.
+func (v *Visitor) ReportActivity(ctx context.Context) (QueueEntry, error) {
+	var entry QueueEntry
+	return entry, v.call(ctx, http.MethodPost, v.eventPath("/queue/activity"), "", struct{}{}, &entry)
 }
 
 // JoinWaitlist joins the waitlist for returned tickets.
@@ -169,6 +179,12 @@ func (v *Visitor) SetPriceType(ctx context.Context, key, id string, seat uint32,
 		map[string]any{"seats": []map[string]any{{"index": seat, "price_type": priceType}}}, &h)
 }
 
+// Extend gives a hold the extra time that the event allows.
+func (v *Visitor) Extend(ctx context.Context, id string) (Hold, error) {
+	var h Hold
+	return h, v.call(ctx, http.MethodPost, "/api/v1/holds/"+url.PathEscape(id)+"/extend", NewKey(), struct{}{}, &h)
+}
+
 // Release releases a hold.
 func (v *Visitor) Release(ctx context.Context, id string) error {
 	return v.call(ctx, http.MethodDelete, "/api/v1/holds/"+url.PathEscape(id), "", nil, nil)
@@ -206,6 +222,7 @@ func (v *Visitor) Checkout(ctx context.Context, key, id string, who Buyer) (Chec
 type Confirmation struct {
 	State      string `json:"state"`
 	Message    string `json:"message"`
+	Reason     string `json:"reason"` // why the shop has voided the payment, such as card_over_limit
 	Order      string `json:"order"`
 	URL        string `json:"url"` // the link to the order
 	NextPollMs int64  `json:"next_poll_ms"`
@@ -239,11 +256,14 @@ func (v *Visitor) Event(ctx context.Context) (json.RawMessage, error) {
 }
 
 // Pay confirms a payment at the provider with a test card, as a browser does. Call Confirm afterwards to learn whether
-// the payment succeeded.
+// the payment succeeded. The card is one that nobody else has, unless it comes from NumberedCard.
 func (v *Visitor) Pay(ctx context.Context, providerURL string, c Checkout, method string) error {
 	intent, _, ok := strings.Cut(c.ClientSecret, "_secret_")
 	if !ok {
 		return fmt.Errorf("the client secret names no payment")
+	}
+	if strings.HasPrefix(method, "pm_") && method == strings.TrimRight(method, "0123456789") {
+		method = NumberedCard(method, v.cardholder)
 	}
 	form := url.Values{"client_secret": {c.ClientSecret}, "payment_method": {method}}
 	return v.post(ctx, providerURL+"/v1/payment_intents/"+intent+"/confirm", c.PublishableKey, form)

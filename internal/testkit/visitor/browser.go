@@ -1,7 +1,10 @@
 package visitor
 
 import (
+	"bytes"
+	"compress/gzip"
 	"context"
+	"encoding/json"
 	"io"
 	"net/http"
 	"slices"
@@ -19,6 +22,19 @@ type Resource struct {
 	Body      []byte // raw bytes as received; static files and seat maps are still gzipped
 	Gzipped   bool
 	SharedFor time.Duration // how long a CDN may cache it; 0 if not cacheable
+}
+
+// Decode reads the body as JSON.
+func (r Resource) Decode(into any) error {
+	var text io.Reader = bytes.NewReader(r.Body)
+	if r.Gzipped {
+		unpacked, err := gzip.NewReader(text)
+		if err != nil {
+			return err
+		}
+		text = unpacked
+	}
+	return json.NewDecoder(text).Decode(into)
 }
 
 // Get loads a path, such as /e/concert.

@@ -22,6 +22,9 @@ const (
 	CardNotCapturable       = "pm_sandbox_captureFail" // authorised, but every capture is declined
 )
 
+// NumberedCard returns a card that behaves like a test card, but has another fingerprint for each n.
+func NumberedCard(card string, n uint64) string { return fmt.Sprint(card, "_", n) }
+
 // The states of a payment in a Confirmation.
 const (
 	PaymentPending  = "pending"

@@ -18,6 +18,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	mathrand "math/rand/v2"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -41,6 +42,10 @@ type Config struct {
 	// Patience limits how long a failed request is retried and, if Browser is set, how long each response may take.
 	// Unlike a context deadline, the retry limit never interrupts a request, so no answer is lost. 0 means no limit.
 	Patience time.Duration
+	// SolvesPuzzles makes the visitor fetch and solve the event's proof of work before each request that needs one.
+	SolvesPuzzles bool
+	// Impatient makes a rate limit an error, instead of a reason to wait and repeat the request.
+	Impatient bool
 	// OnRetry is called with the error of each try that is repeated; may be nil.
 	OnRetry func(error)
 }
@@ -51,17 +56,19 @@ type Visitor struct {
 	frontendIndex int // index of the frontend in use
 	secret        string
 	token         string
+	cardholder    uint64 // see Pay
 }
 
 // New returns a visitor with a random secret.
 func New(cfg Config) *Visitor {
 	cfg.HTTP = cmp.Or(cfg.HTTP, http.DefaultClient)
-	if cfg.Browser {
-		return &Visitor{cfg: cfg} // a browser gets its secret from the frontend, in a cookie
+	v := &Visitor{cfg: cfg, cardholder: mathrand.Uint64()}
+	if !cfg.Browser { // a browser gets its secret from the frontend, in a cookie
+		var secret [32]byte
+		rand.Read(secret[:])
+		v.secret = base64.RawURLEncoding.EncodeToString(secret[:])
 	}
-	var secret [32]byte
-	rand.Read(secret[:])
-	return &Visitor{cfg: cfg, secret: base64.RawURLEncoding.EncodeToString(secret[:])}
+	return v
 }
 
 // APIError is an error response of a frontend.
@@ -104,7 +111,7 @@ func (v *Visitor) call(ctx context.Context, method, path, key string, request, r
 	for began := time.Now(); ; {
 		err := v.tryOnce(ctx, method, path, key, body, response)
 		apiErr, answered := errors.AsType[*APIError](err)
-		if err == nil || answered && !apiErr.retryable() {
+		if err == nil || answered && (!apiErr.retryable() || v.cfg.Impatient && apiErr.Status == http.StatusTooManyRequests) {
 			return err
 		}
 		wait := retryDelayMin

@@ -46,6 +46,7 @@ const (
 	Search                // looking through orders, guests, scans or codes
 	LivePage              // sending changes to an open page of the dashboard
 	Rehearsal             // receiving and keeping the results of a rehearsal
+	Download              // sending a public record, page by page
 	kindCount
 )
 
@@ -66,6 +67,7 @@ var kinds = [kindCount]struct {
 	Search:    {"search", "searches", false, 0.25, 8, 2 << 20},
 	LivePage:  {"live_page", "live pages", false, 0, 200, 64 << 10},
 	Rehearsal: {"rehearsal", "rehearsals", false, 0, 1, 0},
+	Download:  {"download", "downloads", false, 0, 1000, 256 << 10},
 }
 
 // Kinds returns all kinds.

@@ -39,6 +39,10 @@ type BuyerDetails struct {
 	// OnPromoAccepted is an optional callback, which Begin calls if PromoCode is right or empty. The frontend allows
 	// only a few wrong guesses, and counts each code as one until this callback runs.
 	OnPromoAccepted func()
+
+	Traits holdfast.Traits // without the card, which the payment provider tells later
+	// AllowFreeOrder is an optional callback, which Begin calls if there is nothing to pay. Its error refuses the order.
+	AllowFreeOrder func() error
 }
 
 // BeginResult is the result of starting a checkout. It has either the Form that the browser needs in order to
@@ -85,7 +89,7 @@ func (s *Service) Begin(
 	p := purchase{Service: s, event: event, payments: s.Accounts.For(event), details: details}
 	p.result = BeginResult{Hold: hold, Expires: requestedAt.Add(hold.TimeLeft())}
 	p.request = client.PaymentRequest{IdempotencyKey: idempotencyKey, Event: event.Ref, Buyer: buyer, Hold: id,
-		Promo: hashPromoCode(details.PromoCode)}
+		Promo: hashPromoCode(details.PromoCode), Traits: details.Traits}
 	p.request.MailHash = s.MailHash(event.Spec().Organization, details.Mail) // lets the buyer find the order later
 	err = p.begin(ctx)
 	return p.result, explainReusedKey(err)
@@ -128,6 +132,11 @@ func (p *purchase) begin(ctx context.Context) (err error) {
 		return ErrHoldChanged
 	}
 	if p.needsNewAttempt() {
+		if p.newQuote.Total.AmountMinor == 0 && p.details.AllowFreeOrder != nil {
+			if err := p.details.AllowFreeOrder(); err != nil {
+				return err
+			}
+		}
 		if err := p.checkAccount(); err != nil {
 			return err
 		}
@@ -202,7 +211,7 @@ func (p *purchase) sellWithoutCharge(ctx context.Context) error {
 	// payment.
 	order, err := p.Client.Sell(ctx, client.SellRequest{IdempotencyKey: r.IdempotencyKey, IdempotencyScope: r.Buyer,
 		Event: r.Event, Hold: r.Hold, SaleKind: holdfast.SoldWithoutCharge, Amount: p.result.Quote.Total,
-		Promo: r.Promo, MailHash: r.MailHash, Person: r.Person})
+		Promo: r.Promo, MailHash: r.MailHash, Person: r.Person, Traits: r.Traits})
 	p.result.Order = &order
 	return err
 }
@@ -272,11 +281,25 @@ func (s *Service) Status(
 		return PaymentStatus{}, expires, err
 	case h.State == holdfast.HoldSold:
 		return PaymentStatus{State: PaymentSold}, expires, nil
+	case h.PaymentRefusal != 0:
+		return PaymentStatus{State: PaymentFailed, Refusal: h.PaymentRefusal}, expires, nil
 	case h.State == holdfast.HoldHeld:
 		return PaymentStatus{}, expires, errNotBegun
 	case payments == nil:
 		return PaymentStatus{}, expires, ErrUnavailable
 	}
-	status, err := payments.CheckStatus(ctx, s.CurrentAttempt(event, h))
+	status, err := s.checkAttempt(ctx, payments, s.CurrentAttempt(event, h))
 	return status, expires, err
+}
+
+// checkAttempt is Payments.CheckStatus, but also says why the shard has voided a payment. A webhook may have been first to
+// report it, so only the hold knows.
+func (s *Service) checkAttempt(ctx context.Context, payments Payments, a Attempt) (PaymentStatus, error) {
+	status, err := payments.CheckStatus(ctx, a)
+	if err == nil && status.State == PaymentFailed {
+		if h, err := s.Client.GetHold(ctx, a.Event, a.Hold); err == nil {
+			status.Refusal = h.PaymentRefusal
+		}
+	}
+	return status, err
 }

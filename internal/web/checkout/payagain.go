@@ -81,7 +81,7 @@ func (s *Service) PayAgainStatus(
 	if err != nil {
 		return PaymentStatus{}, time.Time{}, err
 	}
-	status, err := payments.CheckStatus(ctx, s.PayAgainAttempt(event, h))
+	status, err := s.checkAttempt(ctx, payments, s.PayAgainAttempt(event, h))
 	return status, requestedAt.Add(h.Remaining), err
 }
 

@@ -95,6 +95,7 @@ type PaymentStatus struct {
 	State PaymentState
 	// DeclineCode is the provider's reason for declining the last card, or empty. The buyer may try another card.
 	DeclineCode string
+	Refusal     holdfast.Outcome // see holdfast.Hold.PaymentRefusal; only Service sets it
 }
 
 // PaymentState is the state of an attempt as the buyer sees it. The shard's holdfast.PaymentState is more detailed.

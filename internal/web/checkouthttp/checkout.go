@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -32,6 +33,8 @@ type CheckoutRequest struct {
 	// hold_changed. Only a promotion code may lower the total.
 	Seats      []holdfast.SeatIndex `json:"seats,omitempty"`
 	TotalMinor *int64               `json:"total_minor,omitempty"`
+	// A free order needs the answer to the event's challenge, unless the buyer has come through a waiting room or an offer.
+	queue.ChallengeAnswer
 }
 
 // CheckoutResponse describes the started payment or, if the total is zero, the completed order.
@@ -50,8 +53,10 @@ type CheckoutResponse struct {
 }
 
 type PaymentStatusResponse struct {
-	State       string `json:"state" jsonschema:"enum=pending,enum=sold,enum=failed,enum=declined"`
-	Message     string `json:"message,omitempty"`
+	State   string `json:"state" jsonschema:"enum=pending,enum=sold,enum=failed,enum=declined"`
+	Message string `json:"message,omitempty"`
+	// Why the shop has voided a payment that the bank had approved.
+	Reason      string `json:"reason,omitempty" jsonschema:"enum=card_over_limit,enum=mailbox_over_limit,enum=buyer_banned"`
 	Order       string `json:"order,omitempty"`
 	URL         string `json:"url,omitempty"`
 	RemainingMs int64  `json:"remaining_ms,omitempty"`
@@ -120,6 +125,8 @@ func (s *Service) beginPayment(r *server.Request, ref client.HoldRef, body *Chec
 	if err != nil {
 		return checkout.BeginResult{}, err
 	}
+	details.Traits = s.cfg.Traits.Of(r.Event.FirstDate(), r.Address, details.Mail, details.Name)
+	details.AllowFreeOrder = func() error { return s.allowFreeOrder(r, ref.Hold, details.Mail, &body.ChallengeAnswer) }
 	details.OnPromoAccepted = func() { done(false) }
 	p, err := s.cfg.Checkout.Begin(r.Context(), r.Event, ref.Buyer, ref.Hold, details, ref.IdempotencyKey)
 	done(checkout.IsPromoError(err))
@@ -127,6 +134,24 @@ func (s *Service) beginPayment(r *server.Request, ref client.HoldRef, body *Chec
 		s.paymentBegun(r, &p, false)
 	}
 	return p, err
+}
+
+// allowFreeOrder guards an order that no payment guards.
+func (s *Service) allowFreeOrder(r *server.Request, hold holdfast.HoldID, to email.Address, answer *queue.ChallengeAnswer) error {
+	if !hasPassedChallenge(r, hold) {
+		if err := s.cfg.Bots.Check(r, "free order "+hold.String(), answer); err != nil {
+			return err
+		}
+	}
+	if confirmed, _ := s.cfg.SignIn.VerifiedAddress(r); to == confirmed {
+		return nil
+	}
+	return s.cfg.Mailer.LimitFreeOrder(r, to)
+}
+
+// hasPassedChallenge reports whether the buyer of a hold has come through a waiting room, a waitlist or a ballot.
+func hasPassedChallenge(r *server.Request, hold holdfast.HoldID) bool {
+	return r.Event.Spec().Queue.Enabled || hold.IsMailedOffer()
 }
 
 // newCheckoutResponse builds the API response for a payment. orders.LinkToken is the access token for the order's URL.
@@ -176,6 +201,11 @@ func (s *Service) newPaymentStatusResponse(
 	switch {
 	case status.State == checkout.PaymentSold:
 		response = PaymentStatusResponse{State: "sold", Order: order.String(), URL: s.cfg.Orders.URL(order, linkToken)}
+	case status.Refusal != 0:
+		response.State = "failed"
+		response.Reason = status.Refusal.String()
+		response.Message = server.ErrorText(r.Language(), &holdfast.Refusal{Outcome: status.Refusal})
+		response.NextPollMs = 0
 	case status.State == checkout.PaymentFailed:
 		response.State = "failed"
 		response.Message = r.Language().Text("The payment did not go through. Nothing was charged. Please try again, or pay in another way.")

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/web/botcheck"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/present"
@@ -36,26 +37,34 @@ func (s *Service) checkoutPage(p *server.PageRequest) error {
 	switch h.State {
 	case holdfast.HoldPaying:
 		v.State = page.CheckoutPaying
-		var sold bool
-		if sold, v.Failure = s.checkPayment(p, h); sold {
+		var status checkout.PaymentStatus
+		status, v.Failure = s.checkPayment(p, h)
+		if status.State == checkout.PaymentSold {
 			return p.SeeOther(s.cfg.Secret.OrderPath(p.Event.Ref.ID, h.ID.Order(), 0))
+		}
+		if status.Refusal != 0 { // the hold is open again
+			v.State = page.CheckoutDetails
 		}
 	case holdfast.HoldClosing, holdfast.HoldCancelling:
 		v.State = page.CheckoutClosing
+	case holdfast.HoldHeld:
+		if h.PaymentRefusal != 0 {
+			v.Failure = server.ErrorText(p.Locale, &holdfast.Refusal{Outcome: h.PaymentRefusal})
+		}
 	}
 	return s.writeCheckout(p, v, h)
 }
 
-// checkPayment checks the payment when the buyer returns to the checkout page, and reports whether the seats are sold.
+// checkPayment checks the payment when the buyer returns to the checkout page.
 // If the payment has failed, it also returns what to tell the buyer.
-func (s *Service) checkPayment(p *server.PageRequest, h holdfast.Hold) (sold bool, failure string) {
+func (s *Service) checkPayment(p *server.PageRequest, h holdfast.Hold) (_ checkout.PaymentStatus, failure string) {
 	status, expires, err := s.cfg.Checkout.Status(p.Context(), p.Event, h.Buyer, h.ID)
 	if err != nil {
-		return false, ""
+		return checkout.PaymentStatus{}, ""
 	}
 	s.paymentChecked(h.ID, status)
 	out := s.newPaymentStatusResponse(p.Request, h.ID.Order(), "", status, expires)
-	return status.State == checkout.PaymentSold, out.Message
+	return status, out.Message
 }
 
 // lastOrder returns the path of the order created from the browser's last hold, or "" if that hold was not sold.
@@ -104,6 +113,9 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 		if quote.Total.AmountMinor > 0 && s.cfg.Checkout.Vault != nil {
 			v.Billing = billingFields(p, v.Errors)
 		}
+		if quote.Total.AmountMinor == 0 && !hasPassedChallenge(p.Request, h.ID) {
+			v.Challenge = s.cfg.Bots.View(p)
+		}
 		v.Hold.Seats = shop.WithPriceTypeChoices(p, h,
 			slices.DeleteFunc(v.Hold.Seats, func(s page.Seat) bool { return s.Extra }))
 	}
@@ -148,9 +160,10 @@ func (s *Service) checkoutForm(p *server.PageRequest) error {
 		return p.Redirect("/checkout")
 	}
 	body := CheckoutRequest{
-		Mail:  p.PostFormValue("mail"),
-		Name:  p.PostFormValue("name"),
-		Promo: p.PostFormValue("promo"),
+		Mail:            p.PostFormValue("mail"),
+		Name:            p.PostFormValue("name"),
+		Promo:           p.PostFormValue("promo"),
+		ChallengeAnswer: *botcheck.FormAnswer(p.Request),
 	}
 	v := page.CheckoutView{State: page.CheckoutDetails, Mail: body.Mail, Name: body.Name, Promo: body.Promo}
 	body.Answers = checkout.FormAnswers(checkout.Questions(p.View.Event, h.Seats), p.PostFormValue)
@@ -186,7 +199,7 @@ func (s *Service) checkoutForm(p *server.PageRequest) error {
 	switch {
 	case checkout.IsPromoError(err), errors.Is(err, holdfast.AmountTooSmall):
 		return s.writeCheckout(p, v, h)
-	case errors.Is(err, checkout.ErrHoldChanged) && h.State == holdfast.HoldHeld:
+	case errors.Is(err, checkout.ErrHoldChanged) && h.State == holdfast.HoldHeld, botcheck.IsRefusal(err):
 		p.Frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: server.ErrorText(p.Locale, err)}
 		return s.writeCheckout(p, v, h)
 	case errors.As(err, &invalid) && invalid.Kind == holdfast.Invalid && invalid.Field != "":

@@ -9,16 +9,19 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/internal/web/botcheck"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/orders"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 	"github.com/holdfast-db/holdfast/internal/web/signin"
+	"github.com/holdfast-db/holdfast/internal/web/traits"
 )
 
 // Config configures a Service. The fields that frontend.Config has too are described there.
@@ -34,6 +37,9 @@ type Config struct {
 	Codes    *codecheck.Checker
 	Shop     *shop.Service
 	Orders   *orders.Service
+	Mailer   *mailer.Mailer
+	Bots     *botcheck.Checker
+	Traits   traits.Hasher
 
 	PublicURL string
 	Holds     *overload.HoldLimiter // counts the failed payments of each client network

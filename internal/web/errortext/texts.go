@@ -32,7 +32,8 @@ var texts = map[string]string{
 		"The sign-in failed, or was begun in another browser or too long ago. Begin it again."),
 	"sign_in_link": locale.Message(
 		"This link works once, within 30 minutes, in the browser in which you asked for it. " +
-			"Open it there, or ask for a new one here."),
+			"Type the code from the email there, or ask for a new one here."),
+	"confirmation_code":   locale.Message("This code is wrong or too old. Check it, or ask for a new one."),
 	"sign_in_unavailable": locale.Message("The sign-in provider does not answer. Try again."),
 	"mail_invalid":        locale.Message("Please enter an email address like name@example.org."),
 	"mail_unavailable":    locale.Message("We could not send the email. Please try again."),
@@ -56,14 +57,14 @@ var texts = map[string]string{
 		"Many people on your network are joining at the moment. Please try again. " +
 			"Before the draw, joining earlier gives no advantage."),
 	"too_many_unchecked_joins": locale.Message(
-		"Many people on your network are joining at the moment. You are not in the queue yet. Please try again."),
+		"Many people on your network are here at the moment. Nothing was changed. Please try again."),
 	"challenge_required": locale.Message(
-		"We first need to confirm that you are not a bot. You are not in the queue yet. Please try again."),
+		"We first need to confirm that you are not a bot. Please try again."),
 	"challenge_failed": locale.Message(
-		"We could not confirm that you are not a bot. You are not in the queue yet. Please try again."),
-	"challenge_wait": locale.Message("Please wait a little longer. You are not in the queue yet."),
+		"We could not confirm that you are not a bot. Please try again."),
+	"challenge_wait": locale.Message("Please wait a little longer, and then try again."),
 	"challenge_unavailable": locale.Message(
-		"We can't confirm that you are not a bot at the moment. You are not in the queue yet. Please try again."),
+		"We can't confirm that you are not a bot at the moment. Please try again."),
 	"other_draw": locale.Message("The queue has another draw now. Load the page again."),
 
 	// Choosing seats, and the waitlist.
@@ -82,8 +83,11 @@ var texts = map[string]string{
 		"Many people on your network are entering. You are not entered yet. Please try again in a few minutes. " +
 			"Entering earlier gives no advantage."),
 	"too_many_entry_changes": locale.Message("That was a little fast. Nothing was changed. Please try again in a minute."),
-	"no_ballot_offer":        locale.Message("No tickets are reserved for your entry at the moment."),
-	"too_many_downloads":     locale.Message("The record is already being downloaded on your network. Please try again later."),
+	"not_the_winner":         locale.Message("Only the winner can buy these tickets. Please confirm the email address with which you entered."),
+	"mailbox_has_entry": locale.Message(
+		"Your mailbox already has an entry, under another spelling of your address. Please confirm that one."),
+	"no_ballot_offer":    locale.Message("No tickets are reserved for your entry at the moment."),
+	"too_many_downloads": locale.Message("The record is already being downloaded on your network. Please try again later."),
 
 	// The checkout form.
 	"name_invalid":        locale.Message("Please enter your name, with at most 200 characters."),
@@ -118,6 +122,7 @@ var texts = map[string]string{
 	"provider_refuses": locale.Message(
 		"We can't take a payment for this order. Please contact the organizer. " +
 			"If anything was charged, we refund it."),
+	"too_many_free_orders": locale.Message("Many free tickets were just ordered from your network. Please try again in a few minutes."),
 	"too_many_failed_payments": locale.Message(
 		"Too many payments from your network have failed. Nothing was charged. Please try again in a few minutes."),
 
@@ -151,6 +156,7 @@ var texts = map[string]string{
 	"too_many_searches":   locale.Message("Many people are looking for their orders right now. Try again in a minute."),
 	"tickets_unavailable": locale.Message("The tickets cannot be shown right now. Your order is safe. Try again."),
 	"no_valid_ticket":     locale.Message("There is no valid ticket to print or save. The order's page says why."),
+	"codes_withheld":      locale.Message("Your tickets are valid. Their codes appear shortly before the event."),
 	"wallet_not_offered":  locale.Message("This event has no passes for that wallet."),
 
 	// Tickets that are passed on or resold.
@@ -188,10 +194,19 @@ var texts = map[string]string{
 	"buyer_cooling_down": locale.Message(
 		"Your last reservation has only just ended. Please wait a moment before you reserve seats again."),
 	"buyer_over_limit": locale.Message("That is more tickets than one person may buy for this event."),
-	"seat_restricted":  locale.Message("One of these seats is not on sale for you. Please choose another."),
-	"seat_sold":        locale.Message("One of these seats has just been sold. Please choose another."),
-	"seat_in_payment":  locale.Message("Someone else is paying for one of these seats. Please choose another."),
-	"seat_held":        locale.Message("Someone else has just reserved one of these seats. Please choose another."),
+	"mailbox_over_limit": locale.Message(
+		"With the other orders for this email address, that is more tickets than one person may buy. " +
+			"No order was placed. If your bank has charged you, we refund it."),
+	"card_over_limit": locale.Message(
+		"With the other orders that this card or account has paid, that is more tickets than one person may buy. " +
+			"We have cancelled the payment. If your bank has charged you already, we refund it."),
+	"buyer_banned": locale.Message(
+		"The organizer has excluded you from this sale, and refunds any payment. If that is a mistake, please contact the organizer."),
+	"turn_deferred":   locale.Message("Many people on your network have had their turn, so others go first. You stay in the queue."),
+	"seat_restricted": locale.Message("One of these seats is not on sale for you. Please choose another."),
+	"seat_sold":       locale.Message("One of these seats has just been sold. Please choose another."),
+	"seat_in_payment": locale.Message("Someone else is paying for one of these seats. Please choose another."),
+	"seat_held":       locale.Message("Someone else has just reserved one of these seats. Please choose another."),
 	"not_enough": locale.Message(
 		"No such seats are free at the moment. Try another price or section, or look again in a few minutes."),
 	"sold_out":        locale.Message("No such seats are left."),

@@ -31,7 +31,7 @@ type Config struct {
 	// LeaderTimeout is how long the leader of an event's shard may be silent before the event counts as leaderless. The
 	// default is 1.2 seconds.
 	LeaderTimeout time.Duration
-	// Prepare is called for each new Event and must set its Joins and Challenger fields. Prepare is required.
+	// Prepare is called for each new Event and must set its Joins field. Prepare is required.
 	Prepare func(*Event)
 	// EventsMax is the maximum number of cached events (default 512). When the cache is full, it evicts the least
 	// recently used event that no browser is streaming.

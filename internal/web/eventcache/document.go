@@ -36,6 +36,8 @@ func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.Stat
 		if !q.DrawnAt.IsZero() {
 			d.Screen = "waiting"
 			d.Seed = hex.EncodeToString(q.Seed[:])
+			d.DeferredEntries = q.DeferredEntries
+			d.Crowded = q.Crowded
 			d.TurnsPerSecondMin, d.TurnsPerSecondMax, d.WaitReason = e.WaitEstimator.Rates(now)
 		}
 	}

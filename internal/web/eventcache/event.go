@@ -22,9 +22,8 @@ import (
 type Event struct {
 	Ref holdfast.EventRef
 
-	// Joins and Challenger handle requests to join the event's queue. Config.Prepare sets both fields.
-	Joins      *queue.JoinBatcher
-	Challenger queue.Challenger
+	// Joins handles requests to join the event's queue. Config.Prepare sets it.
+	Joins *queue.JoinBatcher
 
 	WaitEstimator queue.WaitEstimator
 	picture       pictureCache

@@ -2,8 +2,10 @@ package frontend
 
 import (
 	"cmp"
+	"crypto/rand"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
@@ -128,7 +130,17 @@ var accessTable = map[string]access{
 		other:    own(200),
 		signedIn: own(200),
 	},
-	"GET /api/v1/events/{event}/queue": everybody(own(200)),
+	"GET /api/v1/events/{event}/challenge": everybody(public(200)),
+	"POST /api/v1/events/{event}/email-confirmation": {
+		stranger: own(200),
+		other:    own(200),
+		signedIn: own(200),
+		body: func(*accessTest, *seatOwner) any {
+			return map[string]string{"mail": strings.ToLower(rand.Text()) + "@example.org"} // a mailbox gets few
+		},
+	},
+	"POST /api/v1/events/{event}/email-confirmation/code": everybody(refused(400)),
+	"GET /api/v1/events/{event}/queue":                    everybody(own(200)),
 	"POST /api/v1/events/{event}/queue": {
 		stranger: refused(401),
 		newcomer: own(200),
@@ -344,6 +356,12 @@ var accessTable = map[string]access{
 	"GET /signin/assertion":     everybody(refused(401)),
 	"POST /signin/assertion":    {stranger: refused(401), other: refused(401), signedIn: refused(401), form: noFields},
 	"GET /signin/link":          everybody(refused(303)),
+	"POST /signin/code": {
+		stranger: refused(403),
+		other:    refused(303),
+		signedIn: refused(303),
+		form:     url.Values{"code": {"K7M3Q-XA2BD"}},
+	},
 	"POST /signin/link": {
 		stranger: refused(403),
 		other:    public(303),

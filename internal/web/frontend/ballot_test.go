@@ -233,7 +233,7 @@ func TestBallotFromEntryToTicketsWithoutJavaScript(t *testing.T) {
 	spec.AddExtra("Parking", 800, 3, 2)
 	s := newBallotShop(t, nil, spec)
 	b := newBrowser(t)
-	s.page(b, "/ballot").wantText("Enter the ballot", "Send me the link").wantNoText(`id="enter"`)
+	s.page(b, "/ballot").wantText("Enter the ballot", "Send me a code").wantNoText(`id="enter"`)
 	s.submit(b, "count=2").wantRedirect("/e/evening/ballot")
 	s.page(b, "/ballot").wantText("Please confirm your email address first")
 	s.submit(b, "action=link&mail=ann@example.org").wantRedirect("/e/evening/ballot")
@@ -291,15 +291,20 @@ func TestBallotOffersReturnedSeatsToTheNextEntry(t *testing.T) {
 	}
 }
 
-// The link in a winner's mail works in a browser that knows nothing of the entry.
+// The link in a winner's email works in any browser that has confirmed the winner's address, and in no other.
 func TestBallotOfferOpensByItsLink(t *testing.T) {
 	s := newBallotShop(t, nil, pairSpec("evening"))
-	winner, _ := s.winnerAndLoser()
+	winner, loser := s.winnerAndLoser()
 	id, err := holdfast.ParseHoldID(s.call(winner, "POST", "/offer", nil).want(200).hold().ID)
 	must(t, err)
 	link := s.cfg.Secret.OfferPath(s.g.event, id)
 	_, token, _ := strings.Cut(link, "?t=")
-	phone := newBrowser(t)
+	for _, other := range []*browser{newBrowser(t), loser} {
+		other.form(s.testFrontend, link, "/e/evening/offer", url.Values{"t": {token}}).wantRedirect("/e/evening/ballot")
+		s.page(other, "/ballot").wantText("Only the winner can buy these tickets")
+		other.api(s.testFrontend, "GET", "/api/v1/holds/"+id.String(), nil).wantNoText("Stalls")
+	}
+	phone := s.visitor(s.addresses[winner])
 	open := func() {
 		phone.form(s.testFrontend, link, "/e/evening/offer", url.Values{"t": {token}}).wantRedirect("/e/evening/waitlist")
 	}
@@ -380,10 +385,13 @@ func TestBallotEntryOfAnAccount(t *testing.T) {
 	s.put(b, twoTickets, "").wantError(401, "identity_required")
 	s.page(b, "/ballot").wantText("/signin/oidc?to=%2Fe%2Fevening%2Fballot")
 	provider.signIn(b, s.testFrontend)
-	s.page(b, "/ballot?lang=de").wantText("An der Verlosung teilnehmen", `id="entry-mail"`)
-	s.put(b, twoTickets, "").want(400).wantText(`"field":"mail"`)
-	s.submit(b, "count=2&mail=ann@example.net").want(303)
-	s.page(b, "/ballot").wantText("Sie nehmen an der Verlosung teil", "2 Tickets, auch getrennt").wantNoText(`id="entry-mail"`)
+	s.page(b, "/ballot?lang=de").wantText(`id="link-mail"`).wantNoText(`id="enter"`)
+	s.put(b, twoTickets, "").want(401)
+	s.submit(b, "action=link&mail=ann@example.net").want(303)
+	code := url.Values{"code": {codeIn(s.awaitMail("ann@example.net"))}, "to": {"/e/evening/ballot"}}
+	b.form(s.testFrontend, "/e/evening/ballot", "/signin/code", code).wantRedirect("/e/evening/ballot")
+	s.submit(b, "count=2").want(303)
+	s.page(b, "/ballot").wantText("Sie nehmen an der Verlosung teil", "2 Tickets, auch getrennt")
 	s.submit(b, "count=1&mail=eve@example.net").want(303)
 	s.awaitMail("ann@example.net", "Tickets: 1 Ticket", "Ihr Beleg")
 
@@ -477,8 +485,7 @@ func TestBallotForInvitedAddresses(t *testing.T) {
 	}, hallSpec("evening"))
 	ann := s.visitor("ann@example.org")
 	s.put(ann, twoTickets, "").want(200)
-	claim := shop.EnterBallotRequest{Wish: twoTickets, Mail: "ann@example.org"}
-	s.call(s.visitor("eve@example.org"), "PUT", "/entry", claim).wantError(403, "code_invalid")
+	s.put(s.visitor("eve@example.org"), twoTickets, "").wantError(403, "code_invalid")
 	s.decide()
 	s.submit(ann, "action=buy").wantRedirect("/e/evening/checkout")
 }
@@ -636,11 +643,6 @@ func TestBallotRecordIsCacheable(t *testing.T) {
 	decided := b.api(s.testFrontend, "GET", path, nil, "If-None-Match", sealed.header.Get("ETag")).want(200).wantText(`{"award"`)
 	if control := decided.header.Get("Cache-Control"); control != httpcache.Forever {
 		t.Errorf("the decided record has Cache-Control %q", control)
-	}
-
-	full := s.another(func(c *Config) { c.Limits.WorkMemoryMiB = 1 })
-	if refused := full.call(b, "GET", "/record", nil); refused.status == 200 || refused.header.Get("Cache-Control") != httpcache.Never {
-		t.Errorf("without room in the budget: %d %v", refused.status, refused.header)
 	}
 
 	// The cluster's answer breaks off after its first page.

@@ -58,7 +58,7 @@ type Config struct {
 
 	OIDC    *signin.OIDCConfig  // lets visitors and staff sign in with OpenID Connect
 	Shops   []signin.ShopConfig // outside shops that may sign their customers in
-	Captcha *queue.Captcha      // needed for events whose waiting room has a captcha
+	Captcha *queue.Captcha      // needed for events whose challenge is a captcha
 	Mail    mail.Sender         // nil means that no mails are sent
 	// Persons stores buyers' names and mail addresses, encrypted. If it is nil, they are not stored, and orders cannot
 	// be found by mail address.
@@ -116,6 +116,14 @@ type Config struct {
 // usesHTTPS reports whether browsers reach the site by TLS.
 func (c *Config) usesHTTPS() bool {
 	return c.TLS != nil || strings.HasPrefix(c.PublicURL, "https://")
+}
+
+// accountKey is signin.Config.AccountKey.
+func (c *Config) accountKey(event holdfast.EventID) []byte {
+	if c.Persons != nil {
+		return c.Persons.AccountKey(event)
+	}
+	return c.Secret.OldestKey(clustersecret.ForAccounts, event)
 }
 
 // inTestMode reports whether the shop's payments move no money.

@@ -14,13 +14,13 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/botcheck"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
-	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
@@ -396,8 +396,8 @@ func TestDelaysDoNotReplaceTheWork(t *testing.T) {
 	g := newTestCluster(t, spec)
 	s := g.serve()
 	path := "/api/v1/events/evening/queue"
-	tickets := make([]string, 2*queuehttp.DelayedJoinsPerMinute)
-	bots := make([]*browser, 2*queuehttp.DelayedJoinsPerMinute)
+	tickets := make([]string, 2*botcheck.WaitsPerMinute)
+	bots := make([]*browser, 2*botcheck.WaitsPerMinute)
 	for i := range bots {
 		bots[i] = newBrowser(t)
 		var c struct{ Delay string }
@@ -411,8 +411,8 @@ func TestDelaysDoNotReplaceTheWork(t *testing.T) {
 			joined++
 		}
 	}
-	if joined != queuehttp.DelayedJoinsPerMinute {
-		t.Errorf("%d joined without work, want %d", joined, queuehttp.DelayedJoinsPerMinute)
+	if joined != botcheck.WaitsPerMinute {
+		t.Errorf("%d joined without work, want %d", joined, botcheck.WaitsPerMinute)
 	}
 }
 

@@ -93,6 +93,36 @@ paths:
         "200": {description: The record, content: {application/json: {schema: {type: object, required: [format, event, commitment, headers, drawn]}}}}
         "304": {description: The record is the one in If-None-Match}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/events/{event}/challenge:
+    parameters: [{$ref: "#/components/parameters/event"}]
+    get:
+      operationId: getActionChallenge
+      summary: A challenge for one email confirmation, ballot entry, waitlist entry or free order
+      security: []
+      responses:
+        "200": {description: The challenge, content: {application/json: {schema: {$ref: "#/components/schemas/Challenge"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/events/{event}/email-confirmation:
+    parameters: [{$ref: "#/components/parameters/event"}]
+    post:
+      operationId: postEmailConfirmation
+      summary: Email a code that confirms an address
+      description: It needs the answer to the event's challenge, if it has one. The code works for 30 minutes.
+      security: []
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RequestEmailConfirmation"}}}}
+      responses:
+        "200": {description: The email is sent, content: {application/json: {schema: {$ref: "#/components/schemas/EmailConfirmation"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/events/{event}/email-confirmation/code:
+    parameters: [{$ref: "#/components/parameters/event"}]
+    post:
+      operationId: postEmailConfirmationCode
+      summary: Sign in with the code from the email
+      security: []
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/EmailConfirmationCode"}}}}
+      responses:
+        "200": {description: The account, content: {application/json: {schema: {$ref: "#/components/schemas/Account"}}}}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/events/{event}/queue/challenge:
     parameters:
       - {$ref: "#/components/parameters/event"}
@@ -110,7 +140,7 @@ paths:
       summary: The public state of the queue, from which a visitor computes position, waiting time and next poll
       description: >-
         The document is the same for all visitors, and a CDN may store it for a second. docs/concepts/draw.md says how the position
-        follows from the seed. Ask for the entry when the position is below called_up_to.
+        follows from the seed. If the entry's network begins with two of the digits in crowded, ask for the entry instead. Ask for it when the position is below called_up_to.
       security: []
       responses:
         "200": {description: The document, content: {application/json: {schema: {$ref: "#/components/schemas/QueueDocument"}}}}
@@ -201,7 +231,7 @@ paths:
     get:
       operationId: getBallotEntry
       summary: The signed-in visitor's entry, with its result
-      description: An entrant is identified by the cookies of their sign-in. If the event requires none, they confirm a mail address.
+      description: An entrant is identified by their sign-in, and needs a confirmed email address.
       responses:
         "200": {description: The entry, content: {application/json: {schema: {$ref: "#/components/schemas/BallotEntry"}}}}
         default: {$ref: "#/components/responses/Failure"}
@@ -822,7 +852,7 @@ components:
       additionalProperties: false
       type: object
       required: [kind]
-      description: Challenge is what a visitor has to do before joining.
+      description: Challenge is what a visitor has to do to show that they are not a bot.
     JoinQueue:
       properties:
         secret: {type: string, description: 'secret identifies the browser: 32 bytes in base64url or hex. If it is empty, the server creates a secret and keeps it in a cookie.'}
@@ -846,6 +876,8 @@ components:
         join_log_hash: {type: string, description: hash of all joins that take part in the draw}
         seed: {type: string, description: determines all positions; in hex; empty before the draw}
         drawn_entries: {type: integer, description: number of entries in the draw}
+        deferred_entries: {type: integer, description: 'Those of them that come last, because their networks have more entries than weight.'}
+        crowded: {type: string, description: The first two hex digits of each such network. A visitor whose network begins with them asks for their position.}
         joined: {type: integer, description: 'number of entries, including those that joined after the draw'}
         called_up_to: {type: integer, description: all positions below this one have been given their turn}
         calls_min_per_s: {type: number, description: 'How many visitors are admitted per second, as an estimated range. Both values are 0 if the rate is unknown.'}
@@ -880,8 +912,10 @@ components:
         joined: {type: integer}
         token: {type: string, description: set only when the token was issued or renewed}
         key: {type: string, description: the visitor's queue key; sent only on joining}
+        network: {type: string, description: the id of the visitor's network in the draw; likewise}
         batch_index: {type: integer, description: index within the join batch}
         proof: {items: {type: string}, type: array}
+        deferred: {type: boolean, description: 'The visitor waits behind the others, because many people have joined from their network.'}
         account: {type: string, description: 'Only after a join with an assertion. Without cookies, send it as `Authorization: account …` to read the customer''s orders.'}
         next_poll_ms: {type: integer, minimum: 1}
         availability: {type: string, enum: [unknown, likely, possible, unlikely, none]}
@@ -909,6 +943,10 @@ components:
         section: {type: integer, description: needed to choose between seats and general admission}
         accessible: {type: boolean, description: 'accessible makes the first of the seats a wheelchair space, and the others seats for companions.'}
         mail: {type: string, description: 'mail is the address to which offers are sent. It is required for visitors without a queue entry, and on a date that uses the waiting room of another. It counts only after its owner has opened the link that is mailed to it, unless the visitor is signed in with it.'}
+        challenge: {type: string, description: the challenge's value}
+        work: {type: string}
+        captcha: {type: string, description: the response token from the captcha's widget}
+        delay: {type: string}
       additionalProperties: false
       type: object
       required: [count]
@@ -922,6 +960,39 @@ components:
       additionalProperties: false
       type: object
       required: [joined, rank]
+    RequestEmailConfirmation:
+      properties:
+        mail: {type: string}
+        challenge: {type: string, description: the challenge's value}
+        work: {type: string}
+        captcha: {type: string, description: the response token from the captcha's widget}
+        delay: {type: string}
+      additionalProperties: false
+      type: object
+      required: [mail]
+      description: RequestEmailConfirmation asks for an email with a code.
+    EmailConfirmation:
+      properties:
+        confirmation: {type: string, description: send it back with the code}
+      additionalProperties: false
+      type: object
+      required: [confirmation]
+      description: EmailConfirmation says that the email was sent.
+    EmailConfirmationCode:
+      properties:
+        confirmation: {type: string}
+        code: {type: string}
+      additionalProperties: false
+      type: object
+      required: [confirmation, code]
+      description: EmailConfirmationCode has the code from the email.
+    Account:
+      properties:
+        account: {type: string, description: 'It is also set as cookies. Without those, send it as `Authorization: account …`. It works for 12 hours.'}
+      additionalProperties: false
+      type: object
+      required: [account]
+      description: Account has the account of a confirmed address.
     BallotRules:
       properties:
         closes_ms: {type: integer, description: entries are taken from the phase's opening until then}
@@ -940,6 +1011,8 @@ components:
         opens_ms: {type: integer}
         closes_ms: {type: integer}
         entries: {type: integer}
+        banned: {type: integer, description: entries that staff excluded before the seal}
+        abandoned_ms: {type: integer, description: 'When the organizer called the ballot off after its seal. From draw_ms on, they may have known the result.'}
         digest: {type: string, description: 'The SHA-256 of the record up to its seal, in hex. It is absent until the ballot is sealed, and without entries.'}
         draw_ms: {type: integer, description: when the draw becomes possible}
         round: {type: integer, description: of the beacon}
@@ -956,7 +1029,10 @@ components:
       properties:
         wish: {$ref: '#/components/schemas/Wish'}
         code: {type: string, description: access code; a change needs it again}
-        mail: {type: string, description: The address for the result. It is used only for a new entry of an account that has no confirmed address.}
+        challenge: {type: string, description: the challenge's value}
+        work: {type: string}
+        captcha: {type: string, description: the response token from the captcha's widget}
+        delay: {type: string}
       additionalProperties: false
       type: object
       required: [wish]
@@ -976,7 +1052,7 @@ components:
           type: object
           required: [event, won]
           description: absent until seats were offered
-        obstacle: {type: string, description: 'Why the entry can get no tickets, however many are free: event_closed, code_invalid or buyer_over_limit. Usually absent.'}
+        obstacle: {type: string, description: 'Why the entry can get no tickets, however many are free: event_closed, code_invalid, buyer_over_limit or buyer_banned. Usually absent.'}
         ballot: {$ref: '#/components/schemas/Ballot'}
       additionalProperties: false
       type: object
@@ -1146,6 +1222,10 @@ components:
           description: asks for an invoice with this addressee
         seats: {items: {type: integer}, type: array, description: 'The seats and the total that the buyer has seen. If the hold has others, as after a change in another tab, the answer is hold_changed. Only a promotion code may lower the total.'}
         total_minor: {type: integer}
+        challenge: {type: string, description: the challenge's value}
+        work: {type: string}
+        captcha: {type: string, description: the response token from the captcha's widget}
+        delay: {type: string}
       additionalProperties: false
       type: object
       required: [mail, name]
@@ -1188,6 +1268,7 @@ components:
       properties:
         state: {type: string, enum: [pending, sold, failed, declined]}
         message: {type: string}
+        reason: {type: string, enum: [card_over_limit, mailbox_over_limit, buyer_banned], description: Why the shop has voided a payment that the bank had approved.}
         order: {type: string}
         url: {type: string}
         remaining_ms: {type: integer}
@@ -1224,6 +1305,7 @@ components:
         order: {type: string}
         state: {type: string, enum: [capturing, paid, unpaid, refunded, cancelled]}
         disputed: {type: boolean}
+        codes_at_ms: {type: integer, description: 'While the event withholds the codes: when the valid tickets get them.'}
         tickets:
           items:
             properties:
@@ -1233,7 +1315,7 @@ components:
               version: {type: integer, description: rises when the ticket moves or is reissued; the code of a lower one is not valid}
               seat: {$ref: '#/components/schemas/TicketSeat'}
               days: {items: {type: string}, type: array, description: 'days has the names of the days on each of which it enters, if the event lists days.'}
-              valid: {type: boolean, description: this link has its code}
+              valid: {type: boolean, description: for the holder of this link}
               reason: {type: string, description: why it is not valid}
               code: {type: string}
               qr: {type: string, description: an SVG document}

@@ -64,6 +64,9 @@ var bodies = []namedBody{
 	{"TierStock", queue.TierStock{}}, {"QueueEntry", queuehttp.EntryResponse{}}, {"JoinWaitlist", shop.JoinWaitlistRequest{}},
 	{"WaitlistEntry", shop.WaitlistResponse{}},
 
+	{"RequestEmailConfirmation", signin.ConfirmationRequest{}}, {"EmailConfirmation", signin.ConfirmationResponse{}},
+	{"EmailConfirmationCode", signin.ConfirmationCodeRequest{}}, {"Account", signin.AccountResponse{}},
+
 	{"BallotRules", shop.BallotRulesResponse{}}, {"Ballot", shop.BallotResponse{}}, {"EnterBallot", shop.EnterBallotRequest{}},
 	{"BallotEntry", shop.BallotEntryResponse{}},
 

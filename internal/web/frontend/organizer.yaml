@@ -205,6 +205,19 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/BallotDemand"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/ballot/entrant-searches:
+    post:
+      operationId: findEntrant
+      summary: "Find the entry of an email address"
+      description: "It finds the entry of an email address, in any spelling of its mailbox. The list is empty if there is none. Roles: owner, support. Command: holdfast ballot find."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: phase, in: query, required: false, description: "the name of the phase; by default the current, next or last ballot", schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/EntrantSearch"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/EntrantList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/ballot/record:
     get:
       operationId: getBallotRecord
@@ -215,6 +228,30 @@ paths:
         - {name: phase, in: query, required: false, description: "the name of the phase; by default the current, next or last ballot", schema: {type: string}}
       responses:
         "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/ballot/reminders:
+    post:
+      operationId: remindWinners
+      summary: "Email the winners who have not paid yet"
+      description: "It emails the entrants whose seats are held and not paid. Within 6 hours of the last reminder it sends nothing, so it is safe to repeat. Roles: owner, support. Command: holdfast ballot remind."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Ballot"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/ballot/winners:
+    get:
+      operationId: listWinners
+      summary: "List the entrants who were offered seats, and whether they have paid"
+      description: "It lists the entrants who were offered seats, by their position, with whether they have paid. Roles: owner, support. Command: holdfast ballot winners."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: phase, in: query, required: false, description: "the name of the phase; by default the current, next or last ballot", schema: {type: string}}
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/EntrantList"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/block:
@@ -1101,6 +1138,56 @@ paths:
         "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/review:
+    get:
+      operationId: getReview
+      summary: "List the groups of buyers who share a network, an email domain, a card, a mailbox or a name"
+      description: "It groups the orders and entries of all dates of a show. The shard reads each of them for it, so do not poll it. Roles: owner, support. Command: holdfast review list."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Review"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/review/{group}:
+    get:
+      operationId: getGroup
+      summary: "Show the orders and entries of a group, and what cancelling it would refund"
+      description: "It reads one group, with its first members and what its cancellation would do. Roles: owner, support. Command: holdfast review show."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: group, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/GroupDetails"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/review/{group}/decision:
+    post:
+      operationId: decideGroup
+      summary: "Allow a group, exclude it from the sale, or also cancel and refund its orders"
+      description: "It records a decision for all dates of the show, and replaces an earlier one. It does not bring back orders. Roles: owner. Command: holdfast review decide."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+        - {name: group, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/GroupDecision"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/ReviewGroup"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/review/{group}/preview:
+    post:
+      operationId: previewGroupCancellation
+      summary: "Show the refunds and the email that cancelling a group would cause"
+      description: "It changes nothing. Roles: owner. Command: holdfast review preview."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: group, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/GroupCancellation"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Announcement"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/scans:
     get:
       operationId: listScans
@@ -1296,6 +1383,17 @@ paths:
       operationId: disconnectPaymentAccount
       summary: "Delete the keys of an organization's own account"
       description: "It deletes the keys of an organization's own account. Its events then take no payments, and their captures and refunds wait until it is connected again. Roles: owner. Command: holdfast payments disconnect."
+      parameters:
+        - {name: account, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/None"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/payment-accounts/{account}/confirmation:
+    post:
+      operationId: confirmPaymentAccount
+      summary: "Keep an account that a former owner has connected"
+      description: "It says that an account which a former owner has connected belongs to the organization. Roles: owner. Command: holdfast payments confirm."
       parameters:
         - {name: account, in: path, required: true, schema: {type: string}}
       responses:
@@ -1545,6 +1643,7 @@ components:
         title: {type: string}
         text: {type: string}
         orders: {items: {type: string}, type: array, description: ids of some orders that have the problem}
+        group: {type: string, description: 'the id of a suspicious group: see GetGroup'}
       additionalProperties: false
       type: object
       required: [title, text]
@@ -1604,6 +1703,16 @@ components:
       type: object
       required: [question, answer]
       description: Answer is the answer of a ticket's holder, or of the buyer, to a question of the checkout, which may have been removed since.
+    AttackResults:
+      properties:
+        entries: {type: integer, description: of the waiting room or the ballot}
+        turns: {type: integer, description: sessions and offers}
+        tickets: {type: integer}
+        voided: {type: integer, description: payments that the shop has refused because of a limit or a ban}
+      additionalProperties: false
+      type: object
+      required: [entries, turns, tickets, voided]
+      description: AttackResults says what a script has got.
     Attendance:
       properties:
         tickets: {type: integer, description: 'tickets that are valid or have entered, without vouchers'}
@@ -1672,6 +1781,7 @@ components:
         opens_at: {type: string, format: date-time}
         rules: {$ref: '#/components/schemas/BallotRules'}
         entries: {type: integer}
+        banned: {type: integer, description: entries that staff excluded before the seal}
         digest: {type: string, description: 'the SHA-256 of the sealed record, in hex'}
         draw_at: {type: string, format: date-time, description: when the draw becomes possible}
         round: {type: integer, description: of the beacon}
@@ -1681,6 +1791,7 @@ components:
         seats: {type: integer, description: their tickets}
         offers: {type: integer, description: 'entries that were offered seats so far, the winners included'}
         waiting: {type: integer, description: entries that may still get an offer}
+        reminded_at: {type: string, format: date-time, description: when those who have not paid were last reminded}
       additionalProperties: false
       type: object
       required: [phase, state, ended, summary, dates, opens_at, rules, entries, winners, seats, offers, waiting]
@@ -1690,6 +1801,8 @@ components:
         ballot: {$ref: '#/components/schemas/Ballot'}
         total: {$ref: '#/components/schemas/Demand'}
         free: {type: integer, description: 'seats of the ballot that are free now, on all dates'}
+        paid: {type: integer, description: offers that are bought}
+        unpaid: {type: integer, description: offers whose seats are still held}
         wheelchairs: {type: integer, description: spaces that are wished for}
         free_wheelchairs: {type: integer}
         dates: {items: {$ref: '#/components/schemas/DemandRow'}, type: array}
@@ -1697,7 +1810,7 @@ components:
         prices: {items: {$ref: '#/components/schemas/DemandRow'}, type: array, description: from the lowest}
       additionalProperties: false
       type: object
-      required: [ballot, total, free, wheelchairs, free_wheelchairs, dates, sections, prices]
+      required: [ballot, total, free, paid, unpaid, wheelchairs, free_wheelchairs, dates, sections, prices]
       description: BallotDemand compares the wishes of a ballot with its seats.
     BallotRules:
       properties:
@@ -1910,6 +2023,7 @@ components:
         polls: {type: integer, description: of the waiting room's shared status}
         polls_cached: {type: integer, description: those that a proxy or a CDN has answered}
         strain: {type: string, description: strain says why a machine of the crowd could not keep up. It is empty if all could.}
+        attack: {$ref: '#/components/schemas/AttackResults', description: if the plan has an attacker}
       additionalProperties: false
       type: object
       required: [answered, dropped, turned_away, wait, join, hold, checkout, polls, polls_cached]
@@ -2115,6 +2229,38 @@ components:
       additionalProperties: false
       type: object
       description: EffectsRetry has either effects or all.
+    Entrant:
+      properties:
+        mail: {type: string, description: missing if it was erased}
+        state: {type: string, description: 'entered, waiting, offered, bought, missed or withdrawn'}
+        tickets: {type: integer, description: that it wishes for}
+        position: {type: integer}
+        obstacle: {type: string, description: 'why it can get no seats, such as buyer_banned'}
+        date: {type: string, description: the event of its offer}
+        pay_by: {type: string, format: date-time, description: while it is offered}
+        order: {type: string, description: 'the code, once it is bought'}
+        order_id: {type: string}
+        group: {type: string, description: 'of its mailbox: DecideGroup excludes or allows it'}
+      additionalProperties: false
+      type: object
+      required: [state, tickets]
+      description: Entrant is an entry of a ballot, as staff see it.
+    EntrantList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/Entrant'}, type: array}
+        has_more: {type: boolean}
+        next_cursor: {type: string, description: the cursor of the next request}
+      additionalProperties: false
+      type: object
+      required: [items, has_more]
+      description: EntrantList is a page of entrants.
+    EntrantSearch:
+      properties:
+        mail: {type: string}
+      additionalProperties: false
+      type: object
+      required: [mail]
+      description: EntrantSearch has the address to look for.
     Event:
       properties:
         event: {type: string}
@@ -2362,6 +2508,60 @@ components:
       type: object
       required: [sold, refunded, off_sale, unpaid, held, revenue_minor, fees_minor, tax_minor]
       description: Group holds the totals for a set of seats, such as a section or tier.
+    GroupCancellation:
+      properties:
+        appeal: {type: string, description: how buyers can appeal; at most 1000 characters}
+      additionalProperties: false
+      type: object
+      required: [appeal]
+      description: GroupCancellation has the organizer's words for the email.
+    GroupDecision:
+      properties:
+        decision: {type: string, enum: [undecided, allowed, banned, cancelled]}
+        appeal: {type: string, description: 'for a cancellation: how buyers can appeal; at most 1000 characters'}
+        confirm: {type: boolean, description: confirm a cancellation}
+      additionalProperties: false
+      type: object
+      required: [decision]
+      description: GroupDecision is what staff decide about a group.
+    GroupDetails:
+      properties:
+        group: {type: string, description: its id}
+        kind: {type: string, enum: [mailbox, network, domain, card, name]}
+        label: {type: string, description: such as "Email domain example.org"; networks and cards have only a number}
+        orders: {type: integer}
+        tickets: {type: integer}
+        people: {type: integer, description: different cards; an order without one counts by its mailbox}
+        entries: {type: integer}
+        refusals: {type: integer, description: payments that were voided because of a limit or a ban}
+        score: {type: integer, description: 'entries or orders after the first, plus refusals, plus tickets beyond two for each of people.'}
+        suspicious: {type: boolean, description: the overview warns of it}
+        decision: {type: string, enum: [undecided, allowed, banned, cancelled]}
+        decided_at: {type: string, format: date-time}
+        cancel_orders: {type: integer, description: 'What a cancellation would do now. It spares allowed mailboxes, and tickets that have entered.'}
+        cancel_tickets: {type: integer}
+        refund: {$ref: '#/components/schemas/Money'}
+        members: {items: {$ref: '#/components/schemas/GroupMember'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [group, kind, label, orders, tickets, people, entries, refusals, score, suspicious, decision, cancel_orders, cancel_tickets, refund, members]
+      description: GroupDetails is a group with its first 200 orders and ballot entries.
+    GroupMember:
+      properties:
+        event: {type: string}
+        order: {type: string, description: the code; missing for an entry}
+        order_id: {type: string}
+        tickets: {type: integer, description: 'of an order, that are still valid'}
+        mail: {type: string}
+        name: {type: string}
+        allowed: {type: boolean, description: its mailbox is exempt from bans}
+        mailbox_group: {type: string, description: 'The ids of its groups, where they are known.'}
+        network_group: {type: string}
+        card_group: {type: string}
+      additionalProperties: false
+      type: object
+      required: [event, tickets]
+      description: GroupMember is an order, or an entry of a ballot.
     Guest:
       properties:
         name: {type: string}
@@ -2808,6 +3008,7 @@ components:
         methods: {items: {type: string}, type: array}
         requests_per_second: {type: integer}
         webhook_url: {type: string, description: where the provider must send its webhooks}
+        former_owner: {type: string, description: 'former_owner is set if whoever connected the account is no longer an owner. No further event can name it until an owner confirms it: see ConfirmPaymentAccount.'}
       additionalProperties: false
       type: object
       required: [account, source]
@@ -3173,6 +3374,7 @@ components:
         wishes: {type: integer, description: percentage of visitors who choose seats with a wish while they wait}
         lose_leader: {type: boolean, description: 'hold up the crowd''s changes for a second, as the loss of a leader does'}
         seed: {type: integer, description: seed of the visitors' decisions; 0 means other visitors each time}
+        attacker: {type: string, enum: [one-card, farm, idle, hoard, idle-farm, hoard-farm], description: 'add a script to the crowd: one-card, farm, idle, hoard, idle-farm or hoard-farm'}
       additionalProperties: false
       type: object
       required: [visitors]
@@ -3212,6 +3414,7 @@ components:
         wishes: {type: integer, description: percentage of visitors who choose seats with a wish while they wait}
         lose_leader: {type: boolean, description: 'hold up the crowd''s changes for a second, as the loss of a leader does'}
         seed: {type: integer, description: seed of the visitors' decisions; 0 means other visitors each time}
+        attacker: {type: string, enum: [one-card, farm, idle, hoard, idle-farm, hoard-farm], description: 'add a script to the crowd: one-card, farm, idle, hoard, idle-farm or hoard-farm'}
       additionalProperties: false
       type: object
       required: [visitors]
@@ -3257,6 +3460,34 @@ components:
       type: object
       required: [event, effects]
       description: RetriedEffects names the effects that will be tried again.
+    Review:
+      properties:
+        orders: {type: integer, description: 'sold online, and still valid'}
+        tickets: {type: integer, description: of those}
+        entries: {type: integer, description: of waiting rooms and ballots}
+        items: {items: {$ref: '#/components/schemas/ReviewGroup'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [orders, tickets, entries, items]
+      description: Review has the 50 undecided groups with the highest scores, and then all decided ones.
+    ReviewGroup:
+      properties:
+        group: {type: string, description: its id}
+        kind: {type: string, enum: [mailbox, network, domain, card, name]}
+        label: {type: string, description: such as "Email domain example.org"; networks and cards have only a number}
+        orders: {type: integer}
+        tickets: {type: integer}
+        people: {type: integer, description: different cards; an order without one counts by its mailbox}
+        entries: {type: integer}
+        refusals: {type: integer, description: payments that were voided because of a limit or a ban}
+        score: {type: integer, description: 'entries or orders after the first, plus refusals, plus tickets beyond two for each of people.'}
+        suspicious: {type: boolean, description: the overview warns of it}
+        decision: {type: string, enum: [undecided, allowed, banned, cancelled]}
+        decided_at: {type: string, format: date-time}
+      additionalProperties: false
+      type: object
+      required: [group, kind, label, orders, tickets, people, entries, refusals, score, suspicious, decision]
+      description: ReviewGroup has the figures of the orders and entries that share one trait.
     SalePoint:
       properties:
         at_ms: {type: integer}

@@ -80,7 +80,7 @@ func (b *bank) settlement() *checkout.DirectPayments {
 	ctx, cancel := context.WithCancel(context.Background())
 	w, err := settlement.New(ctx,
 		settlement.Config{Client: c, Provider: b.provider, Name: "w" + b.g.t.Name(), ConcurrentEffectsMax: 4,
-			Handlers: b.handlers})
+			Handlers: b.handlers, Traits: func(holdfast.EventID) []byte { return []byte("key of cards") }})
 	must(b.g.t, err)
 	var running sync.WaitGroup
 	running.Go(func() { _ = w.Run(ctx) })

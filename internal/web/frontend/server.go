@@ -33,6 +33,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/web/botcheck"
 	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
@@ -49,6 +50,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 	"github.com/holdfast-db/holdfast/internal/web/signin"
+	"github.com/holdfast-db/holdfast/internal/web/traits"
 )
 
 // Server is one frontend. Its methods are safe for concurrent use.
@@ -72,6 +74,8 @@ type Server struct {
 	brands *brand.Cache
 	mailer *mailer.Mailer
 	codes  *codecheck.Checker
+	bots   *botcheck.Checker
+	traits traits.Hasher
 	budget *budget.Budget        // for dear work, such as decoding pictures
 	gate   overload.Gate         // sheds load by the priority of each route
 	holds  *overload.HoldLimiter // held seats and failed payments

@@ -59,7 +59,7 @@ func TestVisitorsComputeTheirEntryFromTheDocument(t *testing.T) {
 	})
 	for b, entry := range joined {
 		key, _ := hex.DecodeString(entry.Key)
-		position, _ := d.Position(holdfast.QueueNumber(entry.Number), holdfast.QueueKey(key))
+		position, _ := d.Position(holdfast.QueueNumber(entry.Number), holdfast.QueueKey(key), holdfast.Trait{})
 		o := d.Outlook(position)
 		told := b.poll(s)
 		if uint32(position) != *told.Position || o.Ahead != told.Ahead || o.TurnHasCome != (told.State == "admitted") {

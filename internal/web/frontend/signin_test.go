@@ -28,6 +28,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/server"
 	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
 
@@ -177,7 +178,7 @@ func TestAccountReturnsWithoutCookies(t *testing.T) {
 	// Carol's browser sends an email-address cookie that was issued to another account. The frontend must ignore it.
 	carol := signedIn("carol", "carol@example.org", two)
 	carol.setCookie(two, &http.Cookie{
-		Name:  signin.CookieMail,
+		Name:  server.CookieMail,
 		Value: two.signIn.EncryptAddress(two.signIn.NewAccount(eventspec.ByAccount, "another"), email.MustParse("ann@example.org")),
 	})
 	carol.join(two)

@@ -8,13 +8,12 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/web/botcheck"
 	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
-	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
@@ -48,6 +47,7 @@ func New(cfg Config) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{cfg: cfg, pages: pages, registry: prometheus.NewRegistry(), serveResult: make(chan error, 1)}
+	s.traits = cfg.accountKey
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.accounts = checkout.NewAccounts(checkout.AccountsConfig{Client: cfg.Client, Site: cfg.Payments, Own: cfg.OwnAccounts,
 		CallsMax: cfg.Limits.callsMax(), Log: cfg.Logger})
@@ -57,6 +57,7 @@ func New(cfg Config) (*Server, error) {
 		Name:       cfg.Name,
 		Client:     cfg.Client,
 		Secret:     cfg.Secret,
+		Traits:     s.traits,
 		Accounts:   s.accounts,
 		Budget:     s.budget,
 		Settlement: cfg.Settlement,
@@ -69,7 +70,7 @@ func New(cfg Config) (*Server, error) {
 	s.buildWaitingRoom()
 	s.buildShop()
 	s.buildOffice()
-	s.external = append(s.external, s.signIn.Calls, s.queue.Calls, s.mailer.Calls, s.orders.Calls)
+	s.external = append(s.external, s.signIn.Calls, s.bots.Calls, s.mailer.Calls, s.orders.Calls)
 	s.buildHTTP()
 	s.registerMetrics()
 	return s, nil
@@ -118,12 +119,17 @@ func (s *Server) buildShared() {
 		CallsMax:  limits.callsMax(),
 		Log:       cfg.Logger,
 	})
-	accountKey := func(event holdfast.EventID) []byte { return cfg.Secret.OldestKey(clustersecret.ForAccounts, event) }
-	if cfg.Persons != nil {
-		accountKey = cfg.Persons.AccountKey
-	}
+	s.bots = botcheck.New(botcheck.Config{
+		Secret:                cfg.Secret,
+		Captcha:               cfg.Captcha,
+		CallsMax:              limits.callsMax(),
+		Frontends:             limits.Frontends,
+		AddressJoinsPerMinute: limits.AddressJoinsPerMinute,
+	})
 	s.signIn = signin.New(s.ctx, signin.Config{
-		AccountKey: accountKey,
+		Bots:       s.bots,
+		Events:     s.events,
+		AccountKey: cfg.accountKey,
 		Secret:     cfg.Secret,
 		Mailer:     s.mailer,
 		OIDC:       cfg.OIDC,
@@ -141,28 +147,26 @@ func (s *Server) buildShared() {
 func (s *Server) buildWaitingRoom() {
 	cfg := &s.cfg
 	s.queue = queuehttp.New(queuehttp.Config{
-		Client:                cfg.Client,
-		Secret:                cfg.Secret,
-		Events:                s.events,
-		Pages:                 s.pages,
-		SignIn:                s.signIn,
-		Codes:                 s.codes,
-		Mailer:                s.mailer,
-		Name:                  cfg.Name,
-		PublicURL:             cfg.PublicURL,
-		Locale:                cfg.Locale,
-		Captcha:               cfg.Captcha,
-		CallsMax:              cfg.Limits.callsMax(),
-		Frontends:             cfg.Limits.Frontends,
-		JoinsPerSecond:        cfg.Limits.JoinsPerSecond,
-		AddressJoinsPerMinute: cfg.Limits.AddressJoinsPerMinute,
-		PollsPerSecond:        cfg.Limits.PollsPerSecond,
-		SessionPerSecond:      cfg.Limits.SessionPerSecond,
-		SessionBurst:          cfg.Limits.SessionBurst,
-		Gate:                  &s.gate,
-		Draining:              s.draining.Load,
-		Log:                   cfg.Logger,
-		Now:                   cfg.Now,
+		Client:           cfg.Client,
+		Secret:           cfg.Secret,
+		Events:           s.events,
+		Pages:            s.pages,
+		SignIn:           s.signIn,
+		Codes:            s.codes,
+		Mailer:           s.mailer,
+		Name:             cfg.Name,
+		PublicURL:        cfg.PublicURL,
+		Locale:           cfg.Locale,
+		Bots:             s.bots,
+		Traits:           s.traits,
+		JoinsPerSecond:   cfg.Limits.JoinsPerSecond,
+		PollsPerSecond:   cfg.Limits.PollsPerSecond,
+		SessionPerSecond: cfg.Limits.SessionPerSecond,
+		SessionBurst:     cfg.Limits.SessionBurst,
+		Gate:             &s.gate,
+		Draining:         s.draining.Load,
+		Log:              cfg.Logger,
+		Now:              cfg.Now,
 	})
 	s.beaconFetcher = queue.BeaconFetcher{
 		Relays:       cfg.DrandRelays,
@@ -192,6 +196,8 @@ func (s *Server) buildShop() {
 		Queue:      s.queue,
 		Codes:      s.codes,
 		Mailer:     s.mailer,
+		Bots:       s.bots,
+		Traits:     s.traits,
 		PublicURL:  cfg.PublicURL,
 		Frontends:  cfg.Limits.Frontends,
 		StreamsMax: cfg.Limits.StreamsMax,
@@ -233,6 +239,9 @@ func (s *Server) buildShop() {
 		Codes:     s.codes,
 		Shop:      s.shop,
 		Orders:    s.orders,
+		Mailer:    s.mailer,
+		Bots:      s.bots,
+		Traits:    s.traits,
 		PublicURL: cfg.PublicURL,
 		Holds:     s.holds,
 		Log:       cfg.Logger,

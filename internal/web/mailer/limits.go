@@ -22,6 +22,10 @@ const (
 	// LinksPerNetworkBurst is how many links all browsers of one IP network may request for one mailbox at once.
 	// Afterwards they get three in each mailInterval: more than one browser can use up.
 	LinksPerNetworkBurst = 10
+	// FreeOrdersPerHour and FreeOrdersPerMailboxPerHour limit the free orders of one network.
+	FreeOrdersPerHour           = 1200
+	FreeOrdersPerMailboxPerHour = 30
+
 	// sentLinksMax limits the links that a frontend remembers, and sentLinkLife is the life of the longest-lived one. A
 	// link that is forgotten still works, but counts as unused.
 	sentLinksMax = 100_000
@@ -57,7 +61,7 @@ type mailKey struct {
 
 // mailboxOf returns what the limits count an address as. Most servers deliver ann+1@ and ann+2@ to one mailbox.
 func (m *Mailer) mailboxOf(address email.Address) [16]byte {
-	return m.cfg.Secret.ContactHash(address.WithoutSubaddress())
+	return m.cfg.Secret.ContactHash(address.Mailbox())
 }
 
 // AllowTo counts a mail to an address. If that is one too many, it returns false and how long to wait.
@@ -109,6 +113,20 @@ func (m *Mailer) LimitLinks(r *server.Request, topic Topic, address email.Addres
 	}
 	if !ok {
 		return r.LimitExceeded(wait, "link_just_sent", "a link was just sent to this address; check your inbox")
+	}
+	return nil
+}
+
+// LimitFreeOrder returns an error if no more tickets that cost nothing may be emailed to an address that is not confirmed. Like
+// LimitLinks, it counts by the visitor's network.
+func (m *Mailer) LimitFreeOrder(r *server.Request, address email.Address) error {
+	wait, ok := m.freeOrdersPerMailbox.Take(mailKey{to: m.mailboxOf(address), network: overload.Widest(r.Address)})
+	if ok {
+		wait, ok = m.freeOrders.Take(r.Address)
+	}
+	if !ok {
+		return r.LimitExceeded(wait, "too_many_free_orders",
+			"too many free orders came from your network; your seats stay held: try again later")
 	}
 	return nil
 }

@@ -46,6 +46,9 @@ type Mailer struct {
 	sentLinks       cache.Cache[[sha256.Size]byte, func()]
 	perMailbox      *overload.Buckets[mailKey] // mails to one address, or about one order
 	linksPerNetwork *overload.Buckets[mailKey] // see LimitLinks
+
+	freeOrders           *overload.NetworkBuckets
+	freeOrdersPerMailbox *overload.Buckets[mailKey]
 }
 
 type pendingLetter struct {
@@ -84,6 +87,9 @@ func New(cfg Config) *Mailer {
 		sentLinks:       cache.Cache[[sha256.Size]byte, func()]{Max: sentLinksMax},
 		perMailbox:      overload.NewBuckets[mailKey](1/mailInterval.Seconds(), 3),
 		linksPerNetwork: overload.NewBuckets[mailKey](3/mailInterval.Seconds(), LinksPerNetworkBurst),
+
+		freeOrders:           overload.NewNetworkShare(FreeOrdersPerHour/3600.0, FreeOrdersPerHour, cfg.Frontends),
+		freeOrdersPerMailbox: overload.NewBuckets[mailKey](FreeOrdersPerMailboxPerHour/3600.0, FreeOrdersPerMailboxPerHour),
 	}
 }
 

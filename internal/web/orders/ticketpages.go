@@ -41,8 +41,10 @@ func (s *Service) ticketList(p *server.PageRequest, link ticketLink, holder pers
 		return list, err
 	}
 	showsCodes := !link.ofStaff || link.givenOut == set.Fingerprint()
-	unusable := slices.DeleteFunc(slices.Clone(set.Tickets), func(t ticket.Printable) bool { return t.Code != "" })
-	for _, t := range append(set.Usable(), unusable...) {
+	list.CodesAtMs = set.CodesAtMs
+	valid := slices.DeleteFunc(slices.Clone(set.Tickets), func(t ticket.Printable) bool { return t.Code == "" && !t.IsWithheld })
+	others := slices.DeleteFunc(slices.Clone(set.Tickets), func(t ticket.Printable) bool { return t.Code != "" || t.IsWithheld })
+	for _, t := range append(valid, others...) {
 		shown := page.Ticket{Seat: present.Seat(p, t.Ticket.Ticket), Name: t.Name, OneOf: t.OneOf(p.Locale),
 			Holder: t.Holder}
 		shown.Price = t.Price
@@ -59,9 +61,9 @@ func (s *Service) ticketList(p *server.PageRequest, link ticketLink, holder pers
 		for _, a := range t.Answers {
 			shown.Answers = append(shown.Answers, page.Question{Label: a.Label, Value: a.Value})
 		}
-		if t.Code == "" {
+		if t.Code == "" && !t.IsWithheld {
 			shown.InvalidReason = capitalize(p.Locale.Text(t.Reason))
-		} else if showsCodes {
+		} else if t.Code != "" && showsCodes {
 			var svg bytes.Buffer
 			if err := ticket.WriteSVG(&svg, t.Code, t.Name); err != nil {
 				return list, err
@@ -142,7 +144,7 @@ func (s *Service) signPass(
 	})
 	switch {
 	case at < 0:
-		return nil, ticket.ErrNoneValid
+		return nil, set.ErrUnusable()
 	case !slices.Contains(offered, asked.Wallet):
 		return nil, wallet.ErrNotOffered
 	case s.ticketSigner == nil:

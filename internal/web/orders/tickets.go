@@ -81,16 +81,18 @@ func (l ticketLink) passPath(t ticket.Printable, wallet string) string {
 }
 
 type TicketsResponse struct {
-	Order    string           `json:"order"`
-	State    string           `json:"state" jsonschema_extras:"enumOf=OrderState"`
-	Disputed bool             `json:"disputed"`
-	Tickets  []TicketResponse `json:"tickets"`
+	Order    string `json:"order"`
+	State    string `json:"state" jsonschema_extras:"enumOf=OrderState"`
+	Disputed bool   `json:"disputed"`
+	// While the event withholds the codes: when the valid tickets get them.
+	CodesAtMs int64            `json:"codes_at_ms,omitempty"`
+	Tickets   []TicketResponse `json:"tickets"`
 }
 
-// TicketResponse is one ticket. Code and QR are set while it is valid.
+// TicketResponse is one ticket. Code and QR are set while it is valid, unless the event withholds them.
 type TicketResponse struct {
 	organizer.Ticket
-	Valid  bool   `json:"valid"`            // this link has its code
+	Valid  bool   `json:"valid"`            // for the holder of this link
 	Reason string `json:"reason,omitempty"` // why it is not valid
 	Code   string `json:"code,omitempty"`
 	QR     string `json:"qr,omitempty"` // an SVG document
@@ -109,12 +111,13 @@ func (s *Service) getTickets(r *server.Request, link ticketLink) error {
 		return err
 	}
 	out := TicketsResponse{Order: link.order.ID.String(), State: link.order.State.String(), Disputed: link.order.Disputed}
+	out.CodesAtMs = set.CodesAtMs
 	event := r.Event.Settings()
 	slices.SortFunc(set.Tickets, func(a, b ticket.Printable) int { return cmp.Compare(a.Number, b.Number) })
 	for _, t := range set.Tickets {
 		shown := TicketResponse{
 			Ticket: orderjson.Ticket(&link.order, t.Ticket.Ticket, &event.Spec, event.Layout),
-			Valid:  t.Code != "",
+			Valid:  t.Code != "" || t.IsWithheld,
 			Reason: t.Reason,
 			Code:   t.Code,
 		}
@@ -125,7 +128,7 @@ func (s *Service) getTickets(r *server.Request, link ticketLink) error {
 		if !choices.offer.ID.IsZero() {
 			shown.OfferedUntilMs = ordersummary.AcceptUntil(choices.offer, set.Spec).UnixMilli()
 		}
-		if shown.Valid {
+		if t.Code != "" {
 			var svg strings.Builder
 			if err := ticket.WriteSVG(&svg, t.Code, "Ticket for "+shown.Seat.Label); err != nil {
 				return err
@@ -168,6 +171,8 @@ func (s *Service) ticketsOf(
 	shown := ticket.Holder{
 		Person:    holder,
 		Only:      link.only,
+		Now:       s.cfg.Now(),
+		IsStaff:   link.ofStaff,
 		Translate: func(text string) string { return b.Text(l, text) },
 	}
 	set := ticket.For(summary, shown, codes)

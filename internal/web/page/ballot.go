@@ -28,12 +28,15 @@ type BallotView struct {
 	IsDue                     bool  // the time of the draw has come
 	PayWithin                 string
 	Entries, Winners, Seats   int
+	Banned                    int   // entries that staff have excluded
+	AbandonedMs               int64 // see holdfast.Ballot.AbandonedAt
 	// Digest and RecordURL are empty until the ballot is sealed. Beacon is as in Draw.
 	Digest, RecordURL, Beacon string
 
-	Entrant Entrant
-	Entry   *BallotEntry // nil if the visitor has none, or is not known
-	Form    *BallotForm  // nil unless the visitor can enter, or change their entry
+	Entrant   Entrant
+	Challenge Challenge    // for a new entry, and for an email
+	Entry     *BallotEntry // nil if the visitor has none, or is not known
+	Form      *BallotForm  // nil unless the visitor can enter, or change their entry
 }
 
 // Entrant says who the visitor of a ballot's page is, and how they can sign in.
@@ -45,7 +48,8 @@ type Entrant struct {
 	ByMail bool
 	SignIn string
 	// Unavailable is true if the shop cannot send the link, or cannot store an address.
-	Unavailable bool
+	Unavailable  bool
+	Confirmation *Confirmation // nil unless the visitor waits for an email
 }
 
 // BallotEntry is the visitor's entry in a ballot.
@@ -66,11 +70,10 @@ type Fact struct{ Label, Text string }
 
 // BallotForm is the form with which a visitor enters a ballot, or changes their entry.
 type BallotForm struct {
-	Wish      WishForm
-	NeedsMail bool // the visitor's account has no address
+	Wish WishForm
 	// NeedsCode is true if the phase is for holders of an access code, and AcceptsCode if one is optional.
 	NeedsCode, AcceptsCode bool
-	Code, Mail             string // what the visitor has typed
+	Code                   string // what the visitor has typed
 	Refused                bool   // the form has the values that the shop has just refused
 }
 

@@ -58,7 +58,7 @@ func TestUserInputIsEscaped(t *testing.T) {
 	join := JoinForm{
 		Open:      true,
 		NeedsMail: true,
-		Challenge: Challenge{Kind: "work", Value: evil, Other: &Link{evil, "javascript:alert(1)"}},
+		Challenge: Challenge{Kind: "work", URL: evil, Wait: evil, WaitURL: "javascript:alert(1)", WaitToken: evil},
 	}
 	draw := Draw{Commit: evil, Root: evil, Seed: evil, Beacon: evil}
 	for name, html := range map[string]string{

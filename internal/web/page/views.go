@@ -14,12 +14,11 @@ import (
 type Challenge struct {
 	// Kind is the kind of bot check: "work" for a proof of work, or "captcha".
 	Kind string
-	// Value and Bits define the proof of work: find a decimal number such that SHA-256(Value + ":" + number) starts
-	// with Bits zero bits. The form sends Value in its "challenge" field, and the number in its "work" field.
-	Value string
-	Bits  int
-	// Other is a link to another way of joining the queue, for visitors without JavaScript. It may be nil.
-	Other *Link
+	// URL is where challenge.js fetches a proof of work when the form is sent.
+	URL string
+	// Without JavaScript, a visitor waits for the time Wait instead: on the page WaitURL or, if that is empty, before they send the
+	// form with WaitToken.
+	Wait, WaitURL, WaitToken string
 	// Script is the URL of the captcha provider's script, and SiteKey identifies this site to the provider. The script
 	// shows the captcha in the element whose CSS class is Class.
 	Script, SiteKey, Class string
@@ -40,9 +39,13 @@ type JoinForm struct {
 	NeedsMail, NeedsAccount bool
 	SignIn                  string
 	// NeedsCode is true if visitors need an access code.
-	NeedsCode bool
-	Challenge Challenge
+	NeedsCode    bool
+	Challenge    Challenge
+	Confirmation *Confirmation // nil unless the visitor waits for an email
 }
+
+// Confirmation is the form for the code that was emailed to the address Mail. It leads on to the path To.
+type Confirmation struct{ Mail, To string }
 
 // ListView is one page of a programme: / for the site, and /organizers/ORGANIZATION.
 type ListView struct {
@@ -220,6 +223,7 @@ type QueueEntry struct {
 	// CalledUpTo is how far the queue has advanced: all lower positions have had their turn.
 	CalledUpTo uint32
 	HasHold    bool // the visitor has reserved seats
+	Deferred   bool // the visitor waits behind the others, because their network has many entries
 	// WaitMinMs and WaitMaxMs are the estimated waiting time; both 0 means unknown.
 	WaitMinMs, WaitMaxMs int64
 	Availability         Availability
@@ -227,8 +231,8 @@ type QueueEntry struct {
 	DelayReason string
 	DelayCode   string // machine-readable form of DelayReason
 	// Key is the visitor's queue key, in hex. The page's script uses it to compute the visitor's position
-	// from the public queue status. It is empty if the position cannot be computed that way.
-	Key string
+	// from the public queue status. It is empty if the position cannot be computed that way. Network is as in OwnEntry.
+	Key, Network string
 	// CallRemainingMs is how long a visitor whose turn has come still has to enter the shop. SessionRemainingMs is how
 	// long an admitted visitor keeps their turn without further activity.
 	CallRemainingMs, SessionRemainingMs int64
@@ -332,13 +336,14 @@ func (v CheckoutView) AsksForInvoice() bool {
 // CheckoutView is the checkout: /e/EVENT/checkout.
 type CheckoutView struct {
 	Frame
-	Location *Location // nil without numbered seats
-	NewTab   *NewTab   // nil outside a frame
-	Event    EventHead
-	State    CheckoutState
-	Hold     Hold
-	Units    []holdfast.SeatIndex // of the hold, with its extras
-	ByBallot bool                 // the phase is a ballot: the seats cannot be changed, and a buyer who gives them up gets no others
+	Location  *Location // nil without numbered seats
+	NewTab    *NewTab   // nil outside a frame
+	Challenge Challenge // of a free order
+	Event     EventHead
+	State     CheckoutState
+	Hold      Hold
+	Units     []holdfast.SeatIndex // of the hold, with its extras
+	ByBallot  bool                 // the phase is a ballot: the seats cannot be changed, and a buyer who gives them up gets no others
 	Bill
 	Extras    []Extra
 	Questions []QuestionGroup
@@ -474,11 +479,13 @@ type TicketList struct {
 	PDF     string // the link to the PDF; empty if no ticket is valid
 	// KeepUntilMs is the Unix time in milliseconds until which the browser keeps a copy of the page; 0 means no copy.
 	KeepUntilMs int64
+	CodesAtMs   int64 // when the tickets get their codes, if the event withholds them; otherwise 0
 }
 
 // WaitlistView is the waitlist for returned tickets: /e/EVENT/waitlist.
 type WaitlistView struct {
 	Frame
+	Challenge           Challenge
 	HasWheelchairSpaces bool
 	IsTicketList        bool // the event has no numbered seats, so each section is a kind of ticket
 	Event               EventHead
@@ -528,9 +535,10 @@ type DrawView struct {
 
 // OwnEntry is what a visitor needs to verify their own queue entry. Key must not be shown to anyone else.
 type OwnEntry struct {
-	Number uint32   // arrival number, starting at 0
-	Key    string   // the visitor's queue key, in hex
-	Path   []string // Merkle proof in hex, from the leaf to the root
+	Number  uint32   // arrival number, starting at 0
+	Key     string   // the visitor's queue key, in hex
+	Path    []string // Merkle proof in hex, from the leaf to the root
+	Network string   // the id of the visitor's network in the draw, in hex; may be empty
 }
 
 // ConfirmView asks the visitor to confirm an action. The button sends the fields to Action.

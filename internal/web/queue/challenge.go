@@ -1,7 +1,9 @@
 package queue
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
@@ -20,19 +22,22 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/mac"
 )
 
-// Challenger issues and checks the challenges that visitors must pass to join one event's queue. Challenges make it
-// expensive to join many times. The organizer chooses a captcha, a proof of work, or no challenge.
+// Challenger issues and checks the challenges of one event. Challenges make it expensive to join many times; package botcheck
+// says who must pass one. The organizer chooses a captcha, a proof of work, or no challenge.
 //
 // A proof of work is a hash puzzle that the browser solves. It is valid only for one event and one queue key, and
 // expires after a few minutes, so a bot cannot share solutions or prepare them long in advance. A browser without
 // JavaScript cannot solve the puzzle. It uses a wait token instead: a signed note that lets it join after a delay.
+//
+// For the zero key, a challenge begins with a random salt, which stands in for the key. The caller must then see to it that
+// each ChallengeAnswer.Salt is used once.
 type Challenger struct {
 	Event   holdfast.EventID
 	MACKeys func() mac.Keys // returns the keys that authenticate this event's puzzles and wait tokens
 	Captcha *Captcha        // nil if this frontend has no captcha provider
 }
 
-// Challenge is what a visitor has to do before joining.
+// Challenge is what a visitor has to do to show that they are not a bot.
 type Challenge struct {
 	Kind string `json:"kind" jsonschema_extras:"enumOf=Challenge"` // work is a proof of work
 	// Value and ZeroBits define the proof of work. The visitor must find a nonce, a decimal number, such that
@@ -57,7 +62,21 @@ type ChallengeAnswer struct {
 	WaitToken string `json:"delay,omitempty"`
 }
 
-// Errors returned by Challenger.Check. Each means that the visitor has not joined the queue.
+// saltChars is the length of a salt, in hex.
+const saltChars = 32
+
+// Salt returns what identifies the challenge of the zero key that is answered, or "" if the answer has none.
+func (a *ChallengeAnswer) Salt() string {
+	text := cmp.Or(a.WaitToken, a.Challenge) // as in Check
+	if len(text) < saltChars {
+		return ""
+	}
+	return text[:saltChars]
+}
+
+func keyOfSalt(salt string) holdfast.QueueKey { return sha256.Sum256([]byte("challenge salt " + salt)) }
+
+// Errors returned by Challenger.Check. Each means that nothing was changed.
 var (
 	// ErrChallengeUnavailable means that the captcha could not be checked: the provider did not answer, or rejected the
 	// frontend's request, for example because of a wrong secret.
@@ -66,16 +85,16 @@ var (
 		Code:       "challenge_unavailable",
 		Field:      "challenge",
 		RetryAfter: 2 * time.Second,
-		Message:    "the challenge cannot be checked right now; you are not in the queue yet: try again",
+		Message:    "the challenge cannot be checked right now; nothing was changed: try again",
 	}
-	errChallengeRequired = &apierror.Error{
+	ErrChallengeRequired = &apierror.Error{
 		Status:  http.StatusForbidden,
 		Code:    "challenge_required",
 		Field:   "challenge",
-		Message: "this event requires a challenge before joining; you are not in the queue yet: fetch the challenge, answer it, and join again",
+		Message: "this event requires a challenge; nothing was changed: fetch the challenge, and repeat the request with its answer",
 	}
-	errChallengeFailed = &apierror.Error{Status: http.StatusForbidden, Code: "challenge_failed", Field: "challenge",
-		Message: "the answer to the challenge is wrong or expired; you are not in the queue yet: fetch a new challenge"}
+	ErrChallengeFailed = &apierror.Error{Status: http.StatusForbidden, Code: "challenge_failed", Field: "challenge",
+		Message: "the answer to the challenge is wrong, expired or used; nothing was changed: fetch a new challenge"}
 )
 
 const (
@@ -109,10 +128,17 @@ func (c *Challenger) Issue(rules *eventspec.QueueRules, key holdfast.QueueKey, n
 	challenge.ExpiresMs = (epochAt(now) + 2) * challengeEpoch.Milliseconds()
 	switch {
 	case rules.Challenge == eventspec.ChallengeWork:
-		challenge.Value = c.workValue(key, epochAt(now))
+		salt := ""
+		if key == (holdfast.QueueKey{}) {
+			var random [saltChars / 2]byte
+			_, _ = rand.Read(random[:]) // crypto/rand does not fail
+			salt = hex.EncodeToString(random[:])
+			key = keyOfSalt(salt)
+		}
+		challenge.Value = salt + c.workValue(key, epochAt(now))
 		challenge.ZeroBits = int(rules.WorkBits)
 		delay := delayFor(int(rules.WorkBits))
-		challenge.WaitToken = c.waitToken(key, now.Add(delay))
+		challenge.WaitToken = salt + c.waitToken(key, now.Add(delay))
 		challenge.DelayMs = delay.Milliseconds()
 	case c.Captcha != nil:
 		// Do not offer a wait token, which lets a visitor join after a delay instead of solving a proof of work. Bots
@@ -129,19 +155,24 @@ func (c *Challenger) Check(
 	ctx context.Context, rules *eventspec.QueueRules, key holdfast.QueueKey, answer *ChallengeAnswer, address string,
 	now time.Time,
 ) error {
+	salt := ""
+	if key == (holdfast.QueueKey{}) {
+		salt = answer.Salt()
+		key = keyOfSalt(salt)
+	}
 	switch {
 	case rules.Challenge == eventspec.ChallengeNone:
 		return nil
 	case answer.WaitToken != "" && rules.Challenge == eventspec.ChallengeWork:
-		remaining, ok := c.CheckWaitToken(key, answer.WaitToken, now)
+		remaining, ok := c.CheckWaitToken(key, answer.WaitToken[len(salt):], now)
 		if !ok {
-			return errChallengeFailed
+			return ErrChallengeFailed
 		}
 		if remaining > 0 {
 			return &apierror.Error{
 				Status:     http.StatusTooManyRequests,
 				Code:       "challenge_wait",
-				Message:    "the delay is not over; you are not in the queue yet",
+				Message:    "the delay is not over; nothing was changed",
 				Field:      "delay",
 				RetryAfter: remaining,
 			}
@@ -149,20 +180,20 @@ func (c *Challenger) Check(
 		return nil
 	case rules.Challenge == eventspec.ChallengeWork:
 		if answer.Challenge == "" {
-			return errChallengeRequired
+			return ErrChallengeRequired
 		}
-		if !c.checkWork(key, answer.Challenge, answer.Nonce, int(rules.WorkBits), now) {
-			return errChallengeFailed
+		if !c.hasIssued(key, answer.Challenge[len(salt):], now) || !ValidProofOfWork(answer.Challenge, answer.Nonce, int(rules.WorkBits)) {
+			return ErrChallengeFailed
 		}
 		return nil
 	case c.Captcha == nil:
 		return ErrChallengeUnavailable
 	case answer.Captcha == "":
-		return errChallengeRequired
+		return ErrChallengeRequired
 	}
 	ok, err := c.Captcha.verify(ctx, answer.Captcha, address)
 	if err == nil && !ok {
-		return errChallengeFailed
+		return ErrChallengeFailed
 	}
 	return err
 }
@@ -190,16 +221,15 @@ func ValidProofOfWork(value, nonce string, zeroBits int) bool {
 	return bits.LeadingZeros64(binary.BigEndian.Uint64(sum[:])) >= zeroBits
 }
 
-// checkWork reports whether nonce solves the given proof-of-work puzzle. The puzzle must have been issued for this
-// visitor's key, in the current or the previous two-minute period.
-func (c *Challenger) checkWork(key holdfast.QueueKey, value, nonce string, zeroBits int, now time.Time) bool {
+// hasIssued reports whether value is the workValue of a key in the current or the previous epoch.
+func (c *Challenger) hasIssued(key holdfast.QueueKey, value string, now time.Time) bool {
 	tag, err := hex.DecodeString(value)
 	if err != nil || hex.EncodeToString(tag) != value {
 		return false // only lower case is valid, since the hash covers the exact text
 	}
 	for _, epoch := range []int64{epochAt(now), epochAt(now) - 1} {
 		if c.MACKeys().Valid(tag, c.workMACInput(key, epoch)) {
-			return ValidProofOfWork(value, nonce, zeroBits)
+			return true
 		}
 	}
 	return false

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"net/http/httptest"
@@ -8,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
 )
 
@@ -25,18 +28,18 @@ func TestWorkIsBoundToEventEpochAndKey(t *testing.T) {
 	const zeros = 8
 	value := c.workValue(key(1), epochAt(noon))
 	answer := solve(value, zeros)
-	if !c.checkWork(key(1), value, answer, zeros, noon) ||
-		!c.checkWork(key(1), value, answer, zeros, noon.Add(challengeEpoch)) {
+	if !c.acceptsWork(key(1), value, answer, zeros, noon) ||
+		!c.acceptsWork(key(1), value, answer, zeros, noon.Add(challengeEpoch)) {
 		t.Fatal("valid work is refused")
 	}
 	for what, ok := range map[string]bool{
-		"another key":     c.checkWork(key(2), value, answer, zeros, noon),
-		"another event":   (&Challenger{Event: 8, MACKeys: challengeKeys(7)}).checkWork(key(1), value, answer, zeros, noon),
-		"too late":        c.checkWork(key(1), value, answer, zeros, noon.Add(2*challengeEpoch)),
-		"own value":       c.checkWork(key(1), "00", solve("00", zeros), zeros, noon),
-		"too little":      c.checkWork(key(1), value, answer, 40, noon),
-		"no number":       c.checkWork(key(1), value, "x"+answer, zeros, noon),
-		"another cluster": (&Challenger{Event: 7, MACKeys: challengeKeys(1)}).checkWork(key(1), value, answer, zeros, noon),
+		"another key":     c.acceptsWork(key(2), value, answer, zeros, noon),
+		"another event":   (&Challenger{Event: 8, MACKeys: challengeKeys(7)}).acceptsWork(key(1), value, answer, zeros, noon),
+		"too late":        c.acceptsWork(key(1), value, answer, zeros, noon.Add(2*challengeEpoch)),
+		"own value":       c.acceptsWork(key(1), "00", solve("00", zeros), zeros, noon),
+		"too little":      c.acceptsWork(key(1), value, answer, 40, noon),
+		"no number":       c.acceptsWork(key(1), value, "x"+answer, zeros, noon),
+		"another cluster": (&Challenger{Event: 7, MACKeys: challengeKeys(1)}).acceptsWork(key(1), value, answer, zeros, noon),
 	} {
 		if ok {
 			t.Errorf("%s is accepted", what)
@@ -115,3 +118,8 @@ func TestCaptchaIsVerified(t *testing.T) {
 }
 
 func challengeKeys(event byte) func() mac.Keys { return func() mac.Keys { return eventKey(event) } }
+
+func (c *Challenger) acceptsWork(key holdfast.QueueKey, value, nonce string, zeroBits int, now time.Time) bool {
+	rules := &eventspec.QueueRules{Challenge: eventspec.ChallengeWork, WorkBits: uint8(zeroBits)}
+	return c.Check(context.Background(), rules, key, &ChallengeAnswer{Challenge: value, Nonce: nonce}, "", now) == nil
+}

@@ -21,13 +21,17 @@ type StatusDocument struct {
 	Leaderless bool   `json:"leaderless"`        // the event's shard has no leader, so the sale is interrupted
 	Message    string `json:"message,omitempty"` // the organizer's announcement to waiting visitors
 
-	// docs/concepts/draw.md explains the next four fields, and how anyone can verify the draw.
+	// docs/concepts/draw.md explains the next fields, and how anyone can verify the draw.
 
 	// Hash of the draw's secret, published before the draw; differs between the queues of a sale's phases.
 	Commitment   string `json:"commitment,omitempty"`
 	JoinLogHash  string `json:"join_log_hash,omitempty"` // hash of all joins that take part in the draw
 	Seed         string `json:"seed,omitempty"`          // determines all positions; in hex; empty before the draw
 	DrawnEntries uint32 `json:"drawn_entries"`           // number of entries in the draw
+	// Those of them that come last, because their networks have more entries than weight.
+	DeferredEntries uint32 `json:"deferred_entries,omitempty"`
+	// The first two hex digits of each such network. A visitor whose network begins with them asks for their position.
+	Crowded string `json:"crowded,omitempty"`
 
 	Joined     uint32 `json:"joined"`       // number of entries, including those that joined after the draw
 	CalledUpTo uint32 `json:"called_up_to"` // all positions below this one have been given their turn
@@ -102,13 +106,16 @@ func (d *StatusDocument) SetPollIntervals(budget int, turnLength, untilDraw time
 	d.PollStep = int64(step)
 }
 
-// Position returns the position that the draw gave to a queue entry. Its second result is false before the draw.
-func (d *StatusDocument) Position(number holdfast.QueueNumber, key holdfast.QueueKey) (holdfast.QueuePosition, bool) {
+// Position returns the position that the draw gave to a queue entry. Its second result is false before the draw, and if only a
+// frontend knows the position.
+func (d *StatusDocument) Position(
+	number holdfast.QueueNumber, key holdfast.QueueKey, network holdfast.Trait,
+) (holdfast.QueuePosition, bool) {
 	seed, err := hex.DecodeString(d.Seed)
-	if err != nil || len(seed) != len(draw.Hash{}) {
+	if err != nil || len(seed) != len(draw.Hash{}) || holdfast.MayBeCrowded(d.Crowded, network) {
 		return 0, false
 	}
-	return draw.Position(draw.Hash(seed), d.DrawnEntries, number, key), true
+	return draw.Position(draw.Hash(seed), d.DrawnEntries, d.DeferredEntries, number, key), true
 }
 
 // Outlook is what one visitor can expect: how long they will wait, and whether seats will be left for them.

@@ -2,6 +2,7 @@ package queue
 
 import (
 	"context"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/draw"
@@ -24,35 +25,47 @@ type EntryRef struct {
 	Number         holdfast.QueueNumber
 	Key            holdfast.QueueKey
 	Path           []draw.Hash
+	Network        holdfast.Trait // see command.Proof
 }
 
 // Proof returns the proof as commands have it.
 func (p EntryRef) Proof() command.Proof {
-	return command.Proof{QueueNumber: p.Number, Key: p.Key, Path: p.Path}
+	return command.Proof{QueueNumber: p.Number, Key: p.Key, Path: p.Path, Network: p.Network}
+}
+
+// Joiner is a visitor who joins a queue.
+type Joiner struct {
+	Key     holdfast.QueueKey
+	Network holdfast.Trait      // zero gives the entry full weight
+	Code    holdfast.AccessCode // only in a phase that needs one
 }
 
 // JoinOnce adds between 1 and holdfast.JoinLeavesMax visitors to a queue, and returns the queue entry for each
 // visitor's key. Passing the same key again returns the same entry, so the call is always safe to repeat. Unlike
 // a command.JoinBatch with a root, it uses memory on the shard for each visitor: see holdfast.ListedJoinsMax.
 //
-// codes is nil, or has each visitor's access code. If a code gives no entry, that visitor's Refusal says why.
-func JoinOnce(ctx context.Context, c *client.Client, event holdfast.EventRef, codes []holdfast.AccessCode,
-	keys ...holdfast.QueueKey) ([]command.JoinedEntry, error) {
+// If a code gives no entry, that visitor's Refusal says why.
+func JoinOnce(ctx context.Context, c *client.Client, event holdfast.EventRef, visitors ...Joiner) ([]command.JoinedEntry, error) {
 	const op = "join once"
-	if len(keys) < 1 || len(keys) > holdfast.JoinLeavesMax {
+	if len(visitors) < 1 || len(visitors) > holdfast.JoinLeavesMax {
 		return nil, conn.WithOp(op,
-			conn.Invalid("keys", "%d keys; a call takes 1 to %d", len(keys), holdfast.JoinLeavesMax))
+			conn.Invalid("keys", "%d keys; a call takes 1 to %d", len(visitors), holdfast.JoinLeavesMax))
 	}
 	event, err := conn.Of(c).Resolve(ctx, event)
 	if err != nil {
 		return nil, conn.WithOp(op, err)
 	}
-	leaves := make([]draw.Hash, len(keys))
-	for i, key := range keys {
-		leaves[i] = draw.Leaf(event.ID, key)
+	join := &command.JoinBatch{}
+	for _, v := range visitors {
+		join.Leaves = append(join.Leaves, draw.Leaf(event.ID, v.Key))
+		join.Networks = append(join.Networks, v.Network)
+		join.Codes = append(join.Codes, v.Code)
 	}
-	result, err := conn.Of(c).Submit(ctx, event, &command.JoinBatch{Leaves: leaves, Codes: codes})
-	if err == nil && len(result.Entries) != len(keys) {
+	if !slices.ContainsFunc(visitors, func(v Joiner) bool { return v.Code != holdfast.AccessCode{} }) {
+		join.Codes = nil
+	}
+	result, err := conn.Of(c).Submit(ctx, event, join)
+	if err == nil && len(result.Entries) != len(visitors) {
 		err = &holdfast.Error{
 			Kind:    holdfast.Unknown,
 			Op:      op,
@@ -84,7 +97,7 @@ func Leave(ctx context.Context, c *client.Client, ref EntryRef) error {
 // an error of kind holdfast.NotFound.
 func ReadEntry(ctx context.Context, c *client.Client, ref EntryRef,
 	opts ...client.ReadOption) (holdfast.QueueEntry, error) {
-	q := query.QueueEntryRequest{Number: ref.Number, Key: ref.Key, Path: ref.Path}
+	q := query.QueueEntryRequest{Number: ref.Number, Key: ref.Key, Path: ref.Path, Network: ref.Network}
 	return conn.Ask(ctx, c, ref.Event, query.QueueEntry, q, conn.ReadOptions(opts)...)
 }
 
@@ -110,7 +123,8 @@ func LeaveWaitlist(ctx context.Context, c *client.Client, ref client.HoldRef) er
 	return err
 }
 
-// ClaimOffer makes ref.Buyer the buyer of ref.Hold, which the waitlist has offered by mail.
-func ClaimOffer(ctx context.Context, c *client.Client, ref client.HoldRef) error {
-	return conn.Of(c).Send(ctx, ref.Event, &command.ClaimOffer{Hold: ref.Hold, Buyer: ref.Buyer})
+// ClaimOffer makes ref.Buyer the buyer of ref.Hold, which the waitlist has offered by email. For the offer of a ballot,
+// entrant must be the buyer who has entered it.
+func ClaimOffer(ctx context.Context, c *client.Client, ref client.HoldRef, entrant holdfast.BuyerID) error {
+	return conn.Of(c).Send(ctx, ref.Event, &command.ClaimOffer{Hold: ref.Hold, Buyer: ref.Buyer, Entrant: entrant})
 }

@@ -104,10 +104,10 @@ func ExampleJoinOnce() {
 
 	ada := sha256.Sum256([]byte("ada's secret"))
 	bob := sha256.Sum256([]byte("bob's secret"))
-	if _, err := queue.JoinOnce(ctx, cluster.Client(identity.Operator), event, nil, ada); err != nil {
+	if _, err := queue.JoinOnce(ctx, cluster.Client(identity.Operator), event, queue.Joiner{Key: ada}); err != nil {
 		log.Fatal(err)
 	}
-	entries, err := queue.JoinOnce(ctx, cluster.Client(identity.Operator), event, nil, bob, ada)
+	entries, err := queue.JoinOnce(ctx, cluster.Client(identity.Operator), event, queue.Joiner{Key: bob}, queue.Joiner{Key: ada})
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -25,13 +25,13 @@ import (
 // fails, each visitor gets the error.
 type JoinBatcher struct {
 	event holdfast.EventID
-	// sendRoot tells the shard that a batch of visitors has joined the queue. It sends only their count and the Merkle
+	// sendRoot tells the shard that a batch of visitors has joined the queue. It sends only their networks and the Merkle
 	// root of their keys, and returns the first one's queue number. id is zero, except in a retry of an earlier
 	// command.
-	sendRoot func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error)
+	sendRoot func(ctx context.Context, id holdfast.CommandID, networks []holdfast.Trait, root [32]byte) (holdfast.QueueNumber, error)
 	// sendKeys sends the shard a batch of joins whose requests had an idempotency key (see Join). It returns each
 	// visitor's queue entry.
-	sendKeys func(ctx context.Context, codes []holdfast.AccessCode, keys ...holdfast.QueueKey) ([]Entry, error)
+	sendKeys func(ctx context.Context, visitors ...Joiner) ([]Entry, error)
 
 	ctx context.Context // cancelled when the server closes
 	wg  *sync.WaitGroup // tracks the run goroutine, so that the server can wait for it
@@ -60,10 +60,9 @@ type Entry = command.JoinedEntry
 
 // pendingJoin is a join that is not committed yet. Several requests with the same key can wait for one pendingJoin.
 type pendingJoin struct {
-	key        holdfast.QueueKey
-	code       holdfast.AccessCode // see JoinWithCode
-	idempotent bool                // see Join
-	done       chan struct{}       // closed once entry or err is set
+	Joiner
+	idempotent bool          // see Join
+	done       chan struct{} // closed once entry or err is set
 	entry      Entry
 	err        error
 }
@@ -94,13 +93,13 @@ func NewJoinBatcher(ctx context.Context, wg *sync.WaitGroup, c *client.Client, e
 		ctx:          ctx,
 		wg:           wg,
 		pendingByKey: map[holdfast.QueueKey]*pendingJoin{},
-		sendRoot: func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error) {
-			join := &command.JoinBatch{Header: command.Header{ID: id}, Count: uint16(count), Root: root}
+		sendRoot: func(ctx context.Context, id holdfast.CommandID, networks []holdfast.Trait, root [32]byte) (holdfast.QueueNumber, error) {
+			join := &command.JoinBatch{Header: command.Header{ID: id}, Count: uint16(len(networks)), Root: root, Networks: networks}
 			result, err := conn.Of(c).Submit(ctx, event, join)
 			return result.QueueNumber, err
 		},
-		sendKeys: func(ctx context.Context, codes []holdfast.AccessCode, keys ...holdfast.QueueKey) ([]Entry, error) {
-			return JoinOnce(ctx, c, event, codes, keys...)
+		sendKeys: func(ctx context.Context, visitors ...Joiner) ([]Entry, error) {
+			return JoinOnce(ctx, c, event, visitors...)
 		},
 	}
 }
@@ -112,20 +111,12 @@ func NewJoinBatcher(ctx context.Context, wg *sync.WaitGroup, c *client.Client, e
 //
 // Set idempotent if the HTTP request has an idempotency key. The shard then remembers the visitor, at a cost of about
 // 100 bytes. All of that visitor's idempotent joins get the same entry, at any frontend.
-func (j *JoinBatcher) Join(ctx context.Context, key holdfast.QueueKey, idempotent bool) (Entry, error) {
-	return j.join(ctx, key, holdfast.AccessCode{}, idempotent)
-}
-
-// JoinWithCode is an idempotent Join for a phase that needs an access code. The shard counts the entry against the
-// code; if the code gives no entry, the error is a *holdfast.Refusal.
-func (j *JoinBatcher) JoinWithCode(
-	ctx context.Context, key holdfast.QueueKey, code holdfast.AccessCode,
-) (Entry, error) {
-	return j.join(ctx, key, code, true)
-}
-
-func (j *JoinBatcher) join(ctx context.Context, key holdfast.QueueKey, code holdfast.AccessCode,
-	idempotent bool) (Entry, error) {
+//
+// A join with an access code is always idempotent. The shard counts the entry against the code; if the code gives no entry,
+// the error is a *holdfast.Refusal.
+func (j *JoinBatcher) Join(ctx context.Context, v Joiner, idempotent bool) (Entry, error) {
+	key := v.Key
+	idempotent = idempotent || v.Code != holdfast.AccessCode{}
 	j.mu.Lock()
 	if entry, ok := j.recent.find(key); ok && !idempotent {
 		j.mu.Unlock()
@@ -137,7 +128,7 @@ func (j *JoinBatcher) join(ctx context.Context, key holdfast.QueueKey, code hold
 			j.mu.Unlock()
 			return Entry{}, TooManyJoins(JoinRetryAfter)
 		}
-		pending = &pendingJoin{key: key, code: code, idempotent: idempotent, done: make(chan struct{})}
+		pending = &pendingJoin{Joiner: v, idempotent: idempotent, done: make(chan struct{})}
 		if !idempotent {
 			j.pendingByKey[key] = pending
 		}
@@ -280,18 +271,13 @@ func (j *JoinBatcher) commit(joins []*pendingJoin) {
 // commitKeys commits a batch of joins whose requests had an idempotency key. The shard stores each visitor's key, so
 // that it can recognize a repeated join.
 func (j *JoinBatcher) commitKeys(batch []*pendingJoin) {
-	keys := make([]holdfast.QueueKey, len(batch))
-	codes := make([]holdfast.AccessCode, len(batch))
+	visitors := make([]Joiner, len(batch))
 	for i, pending := range batch {
-		keys[i] = pending.key
-		codes[i] = pending.code
-	}
-	if !slices.ContainsFunc(codes, func(code holdfast.AccessCode) bool { return code != holdfast.AccessCode{} }) {
-		codes = nil
+		visitors[i] = pending.Joiner
 	}
 	ctx, cancel := context.WithTimeout(j.ctx, commitTimeout)
 	defer cancel()
-	entries, err := j.sendKeys(ctx, codes, keys...)
+	entries, err := j.sendKeys(ctx, visitors...)
 	// A full queue refuses the whole batch if any visitor in it is new. Split the batch, so that the visitors who have
 	// joined before still get their entries.
 	if errors.Is(err, holdfast.QueueFull) && len(batch) > 1 {
@@ -323,11 +309,13 @@ func (j *JoinBatcher) commitKeys(batch []*pendingJoin) {
 // the visitors' keys.
 func (j *JoinBatcher) commitRoot(batch []*pendingJoin) {
 	leaves := make([][32]byte, len(batch))
+	networks := make([]holdfast.Trait, len(batch))
 	for i, pending := range batch {
-		leaves[i] = draw.Leaf(j.event, pending.key)
+		networks[i] = pending.Network
+		leaves[i] = draw.Leaf(j.event, pending.Key)
 	}
 	tree := draw.NewTree(leaves)
-	firstNumber, err := j.sendRootWithRetries(len(batch), tree.Root())
+	firstNumber, err := j.sendRootWithRetries(networks, tree.Root())
 	j.mu.Lock()
 	if err == nil {
 		j.recent.add(firstNumber, tree, batch)
@@ -335,13 +323,14 @@ func (j *JoinBatcher) commitRoot(batch []*pendingJoin) {
 		j.stats.Entries += uint64(len(batch))
 	}
 	for i, pending := range batch {
-		delete(j.pendingByKey, pending.key)
+		delete(j.pendingByKey, pending.Key)
 		pending.err = err
 		if err == nil {
 			pending.entry = Entry{
 				QueueNumber: firstNumber + holdfast.QueueNumber(i),
 				Index:       uint16(i),
 				Path:        tree.Path(i),
+				Network:     pending.Network,
 			}
 		}
 	}
@@ -365,13 +354,13 @@ func answerInGroups(batch []*pendingJoin, within time.Duration) {
 
 // sendRootWithRetries sends a batch of joins to the shard, and retries while it is unknown whether the batch was
 // committed. Every try uses the same command id, so the batch is committed at most once.
-func (j *JoinBatcher) sendRootWithRetries(count int, root [32]byte) (holdfast.QueueNumber, error) {
+func (j *JoinBatcher) sendRootWithRetries(networks []holdfast.Trait, root [32]byte) (holdfast.QueueNumber, error) {
 	ctx, cancel := context.WithTimeout(j.ctx, commitTimeout)
 	defer cancel()
 	var id holdfast.CommandID
 	for {
 		tryCtx, stop := context.WithTimeout(ctx, commitTryTimeout)
-		firstNumber, err := j.sendRoot(tryCtx, id, count, root)
+		firstNumber, err := j.sendRoot(tryCtx, id, networks, root)
 		stop()
 		failure, ok := errors.AsType[*holdfast.Error](err)
 		if !ok || failure.Kind != holdfast.Unknown || ctx.Err() != nil {
@@ -410,6 +399,7 @@ type recentEntry struct {
 	firstNumber holdfast.QueueNumber // queue number of the batch's first entry
 	index       uint16               // index in the batch
 	tree        *draw.Tree           // the batch's Merkle tree
+	network     holdfast.Trait
 }
 
 // recentEntriesMax limits the size of recentEntries. Each entry takes about 200 bytes. A small cache is enough, because
@@ -425,6 +415,7 @@ func (r *recentEntries) find(key holdfast.QueueKey) (Entry, bool) {
 		QueueNumber: e.firstNumber + holdfast.QueueNumber(e.index),
 		Index:       e.index,
 		Path:        e.tree.Path(int(e.index)),
+		Network:     e.network,
 	}, true
 }
 
@@ -434,8 +425,8 @@ func (r *recentEntries) add(firstNumber holdfast.QueueNumber, tree *draw.Tree, b
 	}
 	keys := make([]holdfast.QueueKey, len(batch))
 	for i, pending := range batch {
-		keys[i] = pending.key
-		r.byKey[pending.key] = recentEntry{firstNumber: firstNumber, index: uint16(i), tree: tree}
+		keys[i] = pending.Key
+		r.byKey[pending.Key] = recentEntry{firstNumber: firstNumber, index: uint16(i), tree: tree, network: pending.Network}
 	}
 	r.batches = append(r.batches, keys)
 	for len(r.byKey) > recentEntriesMax && len(r.batches) > 1 {

@@ -25,8 +25,9 @@ type fakeShard struct {
 }
 
 func (b *fakeShard) sendRoot(
-	ctx context.Context, id holdfast.CommandID, count int, root [32]byte,
+	ctx context.Context, id holdfast.CommandID, networks []holdfast.Trait, root [32]byte,
 ) (holdfast.QueueNumber, error) {
+	count := len(networks)
 	if b.gate != nil {
 		<-b.gate
 	}
@@ -80,7 +81,7 @@ func TestJoinsShareACommandWhileOneIsInFlight(t *testing.T) {
 		join := func(i int) {
 			wg.Go(func() {
 				var err error
-				if entries[i], err = d.Join(t.Context(), key(i), false); err != nil {
+				if entries[i], err = d.Join(t.Context(), Joiner{Key: key(i)}, false); err != nil {
 					t.Error(err)
 				}
 			})
@@ -124,7 +125,7 @@ func TestBatchIsCommittedOnceAfterLostAnswers(t *testing.T) {
 		lost := func() error { return &holdfast.Error{Kind: holdfast.Unknown} }
 		b := &fakeShard{failures: []error{lost(), lost(), lost()}, commitsAnyway: []bool{true, false, false}}
 		d := newTestJoins(t, b)
-		p, err := d.Join(t.Context(), key(1), false)
+		p, err := d.Join(t.Context(), Joiner{Key: key(1)}, false)
 		if err != nil || p.QueueNumber != 0 || b.next != 1 {
 			t.Fatalf("number %d of %d, %v", p.QueueNumber, b.next, err)
 		}
@@ -142,22 +143,22 @@ func TestJoiningTwiceMakesOneEntry(t *testing.T) {
 		var first, second Entry
 		var wg sync.WaitGroup
 		wg.Go(func() {
-			if _, err := d.Join(impatient, key(1), false); holdfast.KindOf(err) != holdfast.Unavailable {
+			if _, err := d.Join(impatient, Joiner{Key: key(1)}, false); holdfast.KindOf(err) != holdfast.Unavailable {
 				t.Errorf("a cancelled join returned %v", err)
 			}
 		})
-		wg.Go(func() { first, _ = d.Join(t.Context(), key(1), false) })
+		wg.Go(func() { first, _ = d.Join(t.Context(), Joiner{Key: key(1)}, false) })
 		synctest.Wait()
 		<-impatient.Done()
 		synctest.Wait()
 		close(b.gate)
 		wg.Wait()
-		second, err := d.Join(t.Context(), key(1), false)
+		second, err := d.Join(t.Context(), Joiner{Key: key(1)}, false)
 		if err != nil || first.QueueNumber != second.QueueNumber || b.next != 1 || len(b.sizes) != 1 {
 			t.Fatalf("numbers %d and %d, %d in total, %v", first.QueueNumber, second.QueueNumber, b.next, err)
 		}
 		d.EvictEntry(key(1))
-		if third, _ := d.Join(t.Context(), key(1), false); third.QueueNumber != 1 {
+		if third, _ := d.Join(t.Context(), Joiner{Key: key(1)}, false); third.QueueNumber != 1 {
 			t.Errorf("joining after leaving gave number %d", third.QueueNumber)
 		}
 	})
@@ -193,20 +194,20 @@ func TestEveryJoinIsAnswered(t *testing.T) {
 			}
 		}
 		told.Go(func() {
-			_, err := d.Join(t.Context(), key(0), false)
+			_, err := d.Join(t.Context(), Joiner{Key: key(0)}, false)
 			count(err)
 		})
 		synctest.Wait()
 		for i := 1; i <= backlogMax; i++ {
 			told.Go(func() {
-				_, err := d.Join(t.Context(), key(i), false)
+				_, err := d.Join(t.Context(), Joiner{Key: key(i)}, false)
 				count(err)
 			})
 		}
 		synctest.Wait()
 		for i := range 10 {
 			full.Go(func() {
-				_, err := d.Join(t.Context(), key(1<<20+i), false)
+				_, err := d.Join(t.Context(), Joiner{Key: key(1<<20 + i)}, false)
 				count(err)
 			})
 		}
@@ -229,11 +230,11 @@ func TestFullQueueStillAnswersRepeatedJoins(t *testing.T) {
 		d := newTestJoins(t, &fakeShard{})
 		gate := make(chan struct{})
 		longest := 0
-		d.sendKeys = func(_ context.Context, _ []holdfast.AccessCode, keys ...holdfast.QueueKey) (entries []Entry, err error) {
+		d.sendKeys = func(_ context.Context, keys ...Joiner) (entries []Entry, err error) {
 			<-gate
 			longest = max(longest, len(keys))
 			for _, k := range keys {
-				number, known := joined[k]
+				number, known := joined[k.Key]
 				if !known {
 					return nil, &holdfast.Refusal{Op: "join once", Outcome: holdfast.QueueFull}
 				}
@@ -244,7 +245,7 @@ func TestFullQueueStillAnswersRepeatedJoins(t *testing.T) {
 		var all sync.WaitGroup
 		for i := range 8 {
 			all.Go(func() {
-				entry, err := d.Join(t.Context(), key(i), true)
+				entry, err := d.Join(t.Context(), Joiner{Key: key(i)}, true)
 				want, known := joined[key(i)]
 				if known && (err != nil || entry.QueueNumber != want) || !known && !errors.Is(err, holdfast.QueueFull) {
 					t.Errorf("visitor %d, who has joined before: %t, got number %d, %v",
@@ -270,12 +271,12 @@ func TestSlowArrivalsDoNotUseUpTheBatches(t *testing.T) {
 		d := newTestJoins(t, b)
 		d.SetBatchCount(holdfast.JoinBatchesMax / 2)
 		began := time.Now()
-		if _, err := d.Join(t.Context(), key(0), false); err != nil || time.Since(began) > 0 {
+		if _, err := d.Join(t.Context(), Joiner{Key: key(0)}, false); err != nil || time.Since(began) > 0 {
 			t.Errorf("the first join waited %v, %v", time.Since(began), err)
 		}
 		var all sync.WaitGroup
 		for i := 1; i <= 30; i++ { // one join every 50 ms
-			all.Go(func() { _, _ = d.Join(t.Context(), key(i), false) })
+			all.Go(func() { _, _ = d.Join(t.Context(), Joiner{Key: key(i)}, false) })
 			time.Sleep(50 * time.Millisecond)
 		}
 		all.Wait()
@@ -317,7 +318,7 @@ func TestRecentEntriesAreBounded(t *testing.T) {
 		block := make([]*pendingJoin, size)
 		leaves := make([]draw.Hash, size)
 		for i := range block {
-			block[i] = &pendingJoin{key: key(base + i)}
+			block[i] = &pendingJoin{Joiner: Joiner{Key: key(base + i)}}
 		}
 		p.add(holdfast.QueueNumber(base), draw.NewTree(leaves), block)
 	}

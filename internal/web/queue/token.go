@@ -26,17 +26,17 @@ import (
 //	signature  Ed25519, with the issuing frontend's own key. It is slower, but anyone can check it. A frontend
 //	           checks it only before it acts for the visitor, for example to start a session.
 type Token struct {
-	Event         holdfast.EventID       // the token is refused for any other event
-	Number        holdfast.QueueNumber   // order of arrival
-	Position      holdfast.QueuePosition // the new position after a missed turn; otherwise NotRequeued
-	IndexInBatch  uint16                 // the entry's index in its batch of joins
-	State         TokenState
-	Key           holdfast.QueueKey
-	unusedSession holdfast.Clock // always 0; kept because the format of tokens cannot change
-	IssuedAt      time.Time      // truncated to seconds
-	ExpiresAt     time.Time
-	SignerID      holdfast.KeyID // identifies the key that made the signature
-	Proof         [][32]byte     // Merkle proof that Key is in the entry's batch
+	Event        holdfast.EventID       // the token is refused for any other event
+	Number       holdfast.QueueNumber   // order of arrival
+	Position     holdfast.QueuePosition // the new position after a missed turn; otherwise NotRequeued
+	IndexInBatch uint16                 // the entry's index in its batch of joins
+	State        TokenState
+	Key          holdfast.QueueKey
+	Network      holdfast.Trait // from which the visitor has joined; only the MAC covers it
+	IssuedAt     time.Time      // truncated to seconds
+	ExpiresAt    time.Time
+	SignerID     holdfast.KeyID // identifies the key that made the signature
+	Proof        [][32]byte     // Merkle proof that Key is in the entry's batch
 }
 
 // TokenState is the state that the queue entry had when the token was issued, so it may be out of date. It tells the
@@ -49,6 +49,7 @@ const (
 	TokenAdmitted   TokenState = 2 // has a shopping session
 	TokenRequeued   TokenState = 3 // missed a turn, came back, and waits at a new position
 	TokenWaitlisted TokenState = 4 // waits in the queue, and also on the waitlist for returned seats
+	TokenDeferred   TokenState = 5 // waits at a new position, because their network has had its share of turns
 )
 
 // NotRequeued is the value of Token.Position for a visitor who has never been moved back in the queue (requeued) for
@@ -84,7 +85,7 @@ func (t *Token) appendPayload(b []byte) []byte {
 	b = binary.LittleEndian.AppendUint16(b, t.IndexInBatch)
 	b = append(b, byte(t.State))
 	b = append(b, t.Key[:]...)
-	b = binary.LittleEndian.AppendUint64(b, uint64(t.unusedSession))
+	b = append(b, t.Network[:]...)
 	b = binary.LittleEndian.AppendUint64(b, uint64(t.IssuedAt.Unix()))
 	b = binary.LittleEndian.AppendUint64(b, uint64(t.ExpiresAt.Unix()))
 	b = append(b, t.SignerID[:]...)
@@ -108,7 +109,7 @@ func (t *Token) decodePayload(b []byte) bool {
 	t.State = TokenState(b[14])
 	copy(t.Key[:], b[15:])
 	b = b[47:]
-	t.unusedSession = holdfast.Clock(binary.LittleEndian.Uint64(b))
+	t.Network = holdfast.Trait(b)
 	t.IssuedAt = time.Unix(int64(binary.LittleEndian.Uint64(b[8:])), 0)
 	t.ExpiresAt = time.Unix(int64(binary.LittleEndian.Uint64(b[16:])), 0)
 	copy(t.SignerID[:], b[24:])
@@ -132,6 +133,7 @@ func (t *Token) signedMessage() []byte {
 	batch.Key = holdfast.QueueKey(draw.PathRoot(uint32(t.IndexInBatch), draw.Leaf(t.Event, t.Key), t.Proof))
 	batch.IndexInBatch = 0
 	batch.Proof = nil
+	batch.Network = holdfast.Trait{}
 	const prefix = "holdfast queue token v1\x00"
 	return batch.appendPayload(append(make([]byte, 0, len(prefix)+payloadBytesMin), prefix...))
 }
@@ -194,7 +196,7 @@ func (t *Token) NeedsRenewal(now time.Time) bool { return now.After(t.IssuedAt.A
 
 // EntryRef returns the fields that the shard needs to find and verify the queue entry.
 func (t *Token) EntryRef(event holdfast.EventRef) EntryRef {
-	return EntryRef{Event: event, Number: t.Number, Key: t.Key, Path: t.Proof}
+	return EntryRef{Event: event, Number: t.Number, Key: t.Key, Path: t.Proof, Network: t.Network}
 }
 
 // verifySignature checks the signature of a token whose MAC was already verified.

@@ -21,7 +21,8 @@ import (
 // the record.
 var drawCaveats = []string{
 	locale.Message(
-		"One person with many devices can have many entries, if the event requires no sign-in: the draw is fair between entries."),
+		"One person can have many entries. Those from one network share a limited weight, but someone with many networks has more."),
+	locale.Message("The shop is trusted to have counted the entries of each network correctly. The record shows no addresses."),
 	locale.Message("Without public randomness, the organizer is trusted not to have joined last with a chosen key."),
 	locale.Message(
 		"People who joined after the draw are in the order in which they reached the shop. The record does not show how long that took for each."),
@@ -46,9 +47,10 @@ func (s *Service) drawPage(p *server.PageRequest) error {
 	}
 	if entry, ok := s.EntryEvenIfExpired(p); ok {
 		v.Own = &page.OwnEntry{
-			Number: uint32(entry.Token.Number),
-			Key:    hex.EncodeToString(entry.Token.Key[:]),
-			Path:   hexHashes(entry.Token.Proof),
+			Number:  uint32(entry.Token.Number),
+			Key:     hex.EncodeToString(entry.Token.Key[:]),
+			Path:    hexHashes(entry.Token.Proof),
+			Network: entry.Token.Network.String(),
 		}
 	}
 	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Draw(w, v) })

@@ -1,9 +1,12 @@
 package queuehttp
 
 import (
+	"context"
 	"errors"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/server"
@@ -84,3 +87,27 @@ func (s *Service) confirmEntry(r *server.Request, entry *Entry) error {
 func (entry *Entry) BuyerRef(r *server.Request) client.HoldRef {
 	return client.HoldRef{IdempotencyKey: r.IdempotencyKey, Event: r.Event.Ref, Buyer: entry.Token.Key.Buyer()}
 }
+
+// tokenStatus returns the status of an entry as far as its token tells. If the visitor's network may be crowded, it needs the
+// weights of the draw, which this frontend reads once. While that fails, the visitor has no position.
+func (s *Service) tokenStatus(r *server.Request, entry *Entry, summary *holdfast.QueueSummary) queue.Status {
+	if !entry.Token.NeedsWeights(summary) {
+		return entry.Token.Status(summary, nil)
+	}
+	weights, _ := s.weights.Load(r.Context(), summary.Seed, func() (*draw.Weights, time.Duration, error) {
+		ctx, cancel := context.WithTimeout(r.Context(), weightsTimeout)
+		defer cancel()
+		record, err := s.cfg.Client.DrawRecord(ctx, r.Event.Room().Ref, client.AllowStale())
+		if err != nil || record.Seed != summary.Seed { // the node may lag
+			return nil, weightsRetry, nil
+		}
+		return new(record.Weights), weightsLife, nil
+	})
+	return entry.Token.Status(summary, weights)
+}
+
+const (
+	weightsTimeout = 2 * time.Second
+	weightsRetry   = 100 * time.Millisecond
+	weightsLife    = 24 * time.Hour
+)

@@ -2,7 +2,6 @@ package queuehttp
 
 import (
 	"cmp"
-	"context"
 	"encoding/hex"
 	"errors"
 	"net/http"
@@ -115,6 +114,7 @@ func (s *Service) join(r *server.Request, entry *Entry, hasToken bool, body *Joi
 		State:        queue.TokenWaiting,
 		Key:          entry.Token.Key,
 		Proof:        added.Path,
+		Network:      added.Network,
 	}
 	if earlier.State != holdfast.EntryWaiting {
 		// This visitor joined before, but missed their turn or ran out of time, and was moved back in the queue. Keep
@@ -129,10 +129,11 @@ func (s *Service) join(r *server.Request, entry *Entry, hasToken bool, body *Joi
 // addEntry adds the visitor to the queue. If the request has an Idempotency-Key, the shard stores the visitor's entry,
 // so that a retry at any frontend gets the same one. code is the visitor's access code.
 func (s *Service) addEntry(r *server.Request, entry *Entry, code string) (queue.Entry, error) {
+	joiner := queue.Joiner{Key: entry.Token.Key, Network: s.cfg.Traits.Network(r.Event.FirstDate(), r.Address)}
 	if codecheck.Audience(r.Event) == eventspec.ForCodes {
-		return r.Event.Joins.JoinWithCode(r.Context(), entry.Token.Key, s.cfg.Codes.AccessCode(r, code))
+		joiner.Code = s.cfg.Codes.AccessCode(r, code)
 	}
-	return r.Event.Joins.Join(r.Context(), entry.Token.Key, r.IdempotencyKey != "")
+	return r.Event.Joins.Join(r.Context(), joiner, r.IdempotencyKey != "")
 }
 
 // findEarlierEntry looks up the earlier queue entry of a signed-in visitor who has no queue token. The shard stores
@@ -157,37 +158,14 @@ func (s *Service) mayJoin(r *server.Request, entry *Entry, body *JoinQueueReques
 	if err := s.cfg.Codes.CheckAudience(r, body.Code); err != nil {
 		return err
 	}
-	address := r.Address
-	rules := s.challengeRules(r)
-	if rules.WorkBits > r.Event.Spec().Queue.WorkBits {
-		// The proof-of-work difficulty may have risen since the visitor fetched the challenge, so accept a solution
-		// that is one bit easier.
-		rules.WorkBits--
-	}
-	if wait, ok := s.joinsPerAddress.Take(address); !ok {
+	if wait, ok := s.cfg.Bots.Joins.Take(r.Address); !ok {
 		return r.LimitExceeded(wait, "too_many_joins_from_network",
 			"too many people are joining from your address; you are not in the queue yet. Before the draw, joining earlier gives no advantage")
 	}
 	if wait, ok := s.allJoins.Take(struct{}{}); !ok {
 		return queue.TooManyJoins(max(wait, queue.JoinRetryAfter))
 	}
-	check := func(ctx context.Context) error {
-		return r.Event.Challenger.Check(ctx, &rules, entry.Token.Key, &body.ChallengeAnswer, address.String(), s.cfg.Now())
-	}
-	unlimited := check
-	if rules.Challenge == eventspec.ChallengeCaptcha {
-		check = func(ctx context.Context) error { return s.Calls.Do(ctx, unlimited) }
-	}
-	if err := check(r.Context()); err != nil {
-		return err
-	}
-	if r.Event.Spec().Queue.Challenge != eventspec.ChallengeNone && body.WaitToken != "" {
-		if wait, ok := s.delayedJoins.Take(address); !ok {
-			return r.LimitExceeded(wait, "too_many_unchecked_joins",
-				"many people on your network join without the check that they are not bots; you are not in the queue yet: try again")
-		}
-	}
-	return nil
+	return s.cfg.Bots.CheckJoin(r, entry.Token.Key, &body.ChallengeAnswer)
 }
 
 func (s *Service) getChallenge(r *server.Request) error {
@@ -195,8 +173,7 @@ func (s *Service) getChallenge(r *server.Request) error {
 	if err != nil {
 		return err
 	}
-	rules := s.challengeRules(r)
-	return r.JSON(http.StatusOK, r.Event.Challenger.Issue(&rules, entry.Token.Key, s.cfg.Now()))
+	return r.JSON(http.StatusOK, s.cfg.Bots.Issue(r, entry.Token.Key))
 }
 
 // joinQueue adds the visitor to the queue, or returns their existing entry.
@@ -216,7 +193,7 @@ func (s *Service) joinQueue(r *server.Request) error {
 	}
 	s.cfg.Codes.SetCodeCookie(r, body.Code)
 	view := r.Event.RoomSummary(s.cfg.Now())
-	status := entry.Token.Status(view.Queue)
+	status := s.tokenStatus(r, &entry, view.Queue)
 	if view.SaleEnded() {
 		if status, _, err = s.advanceEntry(r, &entry); err != nil {
 			return err
@@ -228,6 +205,7 @@ func (s *Service) joinQueue(r *server.Request) error {
 		s.mailRecoveryLink(r, &entry, response.Token)
 	}
 	response.Key = hex.EncodeToString(entry.Token.Key[:])
+	response.Network = entry.Token.Network.String()
 	if body.Assertion != "" {
 		response.Account = r.AccountText(r.Visitor.Account)
 	}

@@ -6,7 +6,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
-	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/server"
@@ -14,8 +13,8 @@ import (
 
 // isStillWaiting reports whether the visitor has not had their turn and is not on the waitlist. The shard keeps no
 // individual record of such visitors.
-func (entry *Entry) isStillWaiting(event *eventcache.Event) bool {
-	return entry.Token.State == queue.TokenWaiting && entry.Token.Status(event.Queue()).State == holdfast.EntryWaiting
+func (s *Service) isStillWaiting(r *server.Request, entry *Entry) bool {
+	return entry.Token.State == queue.TokenWaiting && s.tokenStatus(r, entry, r.Event.Queue()).State == holdfast.EntryWaiting
 }
 
 // leave removes the visitor from the queue. If the visitor is still waiting, the shard has no record of them, so no
@@ -23,7 +22,7 @@ func (entry *Entry) isStillWaiting(event *eventcache.Event) bool {
 // the shard must know, because it then gives the entry back to the code.
 func (s *Service) leave(r *server.Request, entry *Entry) error {
 	// Decide this first, because VerifyToken may reset the token's state.
-	shardHasRecord := !entry.isStillWaiting(r.Event) || codecheck.Audience(r.Event) == eventspec.ForCodes
+	shardHasRecord := !s.isStillWaiting(r, entry) || codecheck.Audience(r.Event) == eventspec.ForCodes
 	err := s.VerifyToken(r, entry)
 	if err == nil && shardHasRecord {
 		err = queue.Leave(r.Context(), s.cfg.Client, entry.EntryRef(r))

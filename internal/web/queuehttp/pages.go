@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/web/botcheck"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/page"
@@ -26,7 +27,7 @@ import (
 // entryStatus returns the state of the visitor's queue entry. Unlike advanceEntry, it never starts a shopping
 // session, because the page may have been requested by an automatic link checker rather than by the visitor.
 func (s *Service) entryStatus(p *server.PageRequest, entry *Entry) (queue.Status, error) {
-	status := entry.Token.Status(p.View.Queue)
+	status := s.tokenStatus(p.Request, entry, p.View.Queue)
 	if status.State == holdfast.EntryAdmitted {
 		// The token says that the visitor was admitted. Since then, their shopping session may have ended, and they may
 		// have been given another turn.
@@ -76,8 +77,8 @@ func (s *Service) queuePage(p *server.PageRequest) error {
 			v.Join = s.JoinFormView(p)
 			v.SignIn = true
 			v.Join.Open = true
-			v.Join.Challenge = page.Challenge{}
-		} else if entry.isStillWaiting(p.Event) {
+		} else if s.isStillWaiting(p.Request, &entry) {
+			v.Entry.Network = entry.Token.Network.String()
 			v.Entry.Key = hex.EncodeToString(entry.Token.Key[:])
 		}
 	}
@@ -138,6 +139,7 @@ func queueEntryView(response *EntryResponse) page.QueueEntry {
 	p := page.QueueEntry{
 		Number:             response.Number,
 		Ahead:              response.Ahead,
+		Deferred:           response.Deferred,
 		CalledUpTo:         response.CalledUpTo,
 		HasHold:            response.Hold != "",
 		WaitMinMs:          response.WaitMinMs,
@@ -179,20 +181,13 @@ func (s *Service) joinForm(r *server.Request, holdWish HoldWishFunc) error {
 		s.cfg.Gate.Leave(overload.Arrival, r.Address)
 	}
 	if p.Event.Spec().Queue.Identity == eventspec.ByLink && p.Visitor.Account.Kind != eventspec.ByLink {
-		p.Form.Set("to", "/e/"+url.PathEscape(p.Event.Ref.Name)+"/queue")
-		return s.cfg.SignIn.MailSignInLink(r)
+		err := s.cfg.SignIn.SendConfirmation(r, "/e/"+url.PathEscape(p.Event.Ref.Name)+"/queue")
+		if botcheck.IsRefusal(err) {
+			return p.RedirectError(err, "/queue")
+		}
+		return err
 	}
-	body := JoinQueueRequest{
-		Code: p.PostFormValue("code"),
-		ChallengeAnswer: queue.ChallengeAnswer{
-			Challenge: p.PostFormValue("challenge"),
-			Nonce:     p.PostFormValue("work"),
-			WaitToken: p.PostFormValue("delay"),
-		},
-	}
-	for _, field := range []string{"captcha", "h-captcha-response", "cf-turnstile-response", "g-recaptcha-response"} {
-		body.Captcha = cmp.Or(body.Captcha, r.PostFormValue(field))
-	}
+	body := JoinQueueRequest{Code: p.PostFormValue("code"), ChallengeAnswer: *botcheck.FormAnswer(r)}
 	r, cancel := r.WithTimeout(joinTimeout)
 	defer cancel()
 	entry, err := s.joinByForm(r, &body)
@@ -201,7 +196,7 @@ func (s *Service) joinForm(r *server.Request, holdWish HoldWishFunc) error {
 	}
 	walksIn := entry.justCreated && p.PostFormValue(walkInField) != "" && isEmpty(p)
 	if walksIn {
-		awaitCall(r, &entry)
+		s.awaitCall(r, &entry)
 	}
 	status, changed, err := s.advanceEntry(r, &entry)
 	if err != nil {
@@ -255,16 +250,13 @@ func (s *Service) delayPage(p *server.PageRequest) error {
 	if err != nil {
 		return p.RedirectError(err, "/queue")
 	}
-	remaining, valid := p.Event.Challenger.CheckWaitToken(entry.Token.Key, body.WaitToken, s.cfg.Now())
+	remaining, valid := s.cfg.Bots.RemainingWait(p.Request, entry.Token.Key, body.WaitToken)
 	if !valid {
-		challenge := p.Event.Challenger.Issue(&p.Event.Spec().Queue, entry.Token.Key, s.cfg.Now())
+		challenge := s.cfg.Bots.Issue(p.Request, entry.Token.Key)
 		if challenge.WaitToken == "" {
 			return p.Redirect("/queue")
 		}
 		return p.Redirect("/delay?" + url.Values{"t": {challenge.WaitToken}}.Encode())
-	}
-	if wait, ok := s.delayedJoins.Check(p.Address); !ok {
-		remaining = max(remaining, wait)
 	}
 	if remaining > 0 {
 		v := page.ErrorView{
@@ -287,7 +279,7 @@ func (s *Service) delayPage(p *server.PageRequest) error {
 
 // JoinFormView returns the form with which the visitor joins the queue.
 func (s *Service) JoinFormView(p *server.PageRequest) page.JoinForm {
-	rules := s.challengeRules(p.InRoom())
+	rules := &p.Event.Room().Spec().Queue
 	now := s.cfg.Now()
 	form := page.JoinForm{OpensMs: rules.OpensMs, Zone: present.EventHead(p).Zone, NeedsCode: codecheck.NeedsCode(p)}
 	if q := p.View.Queue; q != nil {
@@ -313,32 +305,15 @@ func (s *Service) JoinFormView(p *server.PageRequest) page.JoinForm {
 	case eventspec.ByAssertion:
 		form.NeedsAccount = !signedIn
 	}
-	key, err := s.cfg.SignIn.QueueKey(p.Request)
-	if err != nil && !p.Frame.IsShared() {
+	if form.NeedsMail {
+		room := pageInRoom(p)
+		form.Challenge = s.cfg.Bots.View(room)
+		p.Policy = room.Policy
+		form.Confirmation = s.cfg.SignIn.ConfirmationView(p, path+"/queue")
 		return form
 	}
-	// An anti-bot challenge is valid for only one visitor. If this page is cached for all visitors, it carries a
-	// placeholder, and each browser later fetches its own challenge.
-	challenge := p.Event.Room().Challenger.Issue(&rules, key, now)
-	switch rules.Challenge {
-	case eventspec.ChallengeWork:
-		form.Challenge = page.Challenge{
-			Kind:  "work",
-			Value: challenge.Value,
-			Bits:  challenge.ZeroBits,
-			Other: &page.Link{
-				Text: p.Locale.Text("wait {time} instead", "time", p.Locale.Duration(challenge.DelayMs)),
-				URL:  path + "/delay",
-			},
-		}
-	case eventspec.ChallengeCaptcha:
-		form.Challenge = page.Challenge{Kind: "captcha", Script: challenge.ScriptURL, SiteKey: challenge.SiteKey}
-		if s.cfg.Captcha != nil {
-			form.Challenge.Class = s.cfg.Captcha.CSSClass
-		}
-		if u, err := url.Parse(challenge.ScriptURL); err == nil && u.Host != "" {
-			p.Policy.Captcha = []string{u.Scheme + "://" + u.Host}
-		}
+	if key, err := s.cfg.SignIn.QueueKey(p.Request); err == nil || p.Frame.IsShared() {
+		form.Challenge = s.cfg.Bots.JoinView(p, key)
 	}
 	return form
 }

@@ -31,8 +31,11 @@ type EntryResponse struct {
 	Joined     uint32   `json:"joined"`
 	Token      string   `json:"token,omitempty"`       // set only when the token was issued or renewed
 	Key        string   `json:"key,omitempty"`         // the visitor's queue key; sent only on joining
+	Network    string   `json:"network,omitempty"`     // the id of the visitor's network in the draw; likewise
 	BatchIndex *uint16  `json:"batch_index,omitempty"` // index within the join batch
 	Proof      []string `json:"proof,omitempty"`
+	// The visitor waits behind the others, because many people have joined from their network.
+	Deferred bool `json:"deferred,omitempty"`
 	// Only after a join with an assertion. Without cookies, send it as `Authorization: Account …` to read the customer's orders.
 	Account      string `json:"account,omitempty"`
 	NextPollMs   int64  `json:"next_poll_ms" jsonschema:"minimum=1"`
@@ -113,7 +116,7 @@ func (s *Service) getQueueEntry(r *server.Request) error {
 func (s *Service) advanceEntry(r *server.Request, entry *Entry) (status queue.Status, changed bool, err error) {
 	view := r.Event.RoomSummary(s.cfg.Now())
 	before := entry.Token
-	status = entry.Token.Status(view.Queue)
+	status = s.tokenStatus(r, entry, view.Queue)
 	if before.State != queue.TokenAdmitted && view.SaleEnded() {
 		status, err = s.finalStatus(r, entry, status)
 		return status, false, err
@@ -197,6 +200,7 @@ func (s *Service) entryResponse(r *server.Request, entry *Entry, status queue.St
 		State:          status.State.String(),
 		Page:           screen.String(),
 		Ahead:          outlook.Ahead,
+		Deferred:       status.Deferred,
 		Availability:   string(outlook.Availability),
 		WaitMinMs:      outlook.WaitMin.Milliseconds(),
 		WaitMaxMs:      outlook.WaitMax.Milliseconds(),

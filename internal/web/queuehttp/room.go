@@ -44,10 +44,10 @@ const walkInField = "walk_in"
 // second. After that the visitor sees the waiting room.
 const walkInWait = 2500 * time.Millisecond
 
-func awaitCall(r *server.Request, entry *Entry) {
+func (s *Service) awaitCall(r *server.Request, entry *Entry) {
 	const pause = 50 * time.Millisecond
 	for range walkInWait / pause {
-		if entry.Token.Status(r.Event.Queue()).State != holdfast.EntryWaiting || !timing.Sleep(r.Context(), pause) {
+		if s.tokenStatus(r, entry, r.Event.Queue()).State != holdfast.EntryWaiting || !timing.Sleep(r.Context(), pause) {
 			return
 		}
 	}

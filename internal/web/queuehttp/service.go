@@ -15,17 +15,20 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/process/cache"
+	"github.com/holdfast-db/holdfast/internal/web/botcheck"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
-	"github.com/holdfast-db/holdfast/internal/web/mac"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/signin"
+	"github.com/holdfast-db/holdfast/internal/web/traits"
 )
 
 // Config configures a Service. The fields that frontend.Config or frontend.Limits have too are described there.
@@ -37,21 +40,19 @@ type Config struct {
 	SignIn *signin.Service
 	Codes  *codecheck.Checker
 	Mailer *mailer.Mailer
+	Bots   *botcheck.Checker
+	Traits traits.Hasher
 
 	Name      string
 	PublicURL string
 	Locale    *locale.Locale
-	Captcha   *queue.Captcha
-	CallsMax  int64 // how many requests may wait for the captcha service at a time
 
-	Frontends             int
-	JoinsPerSecond        int
-	AddressJoinsPerMinute float64
-	PollsPerSecond        int
-	SessionPerSecond      float64
-	SessionBurst          int
-	Gate                  *overload.Gate
-	Draining              func() bool // reports whether the frontend is about to stop
+	JoinsPerSecond   int
+	PollsPerSecond   int
+	SessionPerSecond float64
+	SessionBurst     int
+	Gate             *overload.Gate
+	Draining         func() bool // reports whether the frontend is about to stop
 
 	Log *slog.Logger
 	Now func() time.Time
@@ -62,30 +63,19 @@ type Service struct {
 	cfg Config
 	// SigningKeys signs and verifies queue tokens. Open sets it, and the caller then runs it.
 	SigningKeys *queue.SigningKeys
-	// Calls limits the requests that wait for the captcha service.
-	Calls *overload.ServiceLimiter
 
-	allJoins        *overload.Buckets[struct{}]         // joins of all visitors together
-	joinsPerAddress *overload.NetworkBuckets            // joins of each client network
-	delayedJoins    *overload.NetworkBuckets            // joins that wait out a delay instead of solving the proof of work
-	perBuyer        *overload.Buckets[holdfast.BuyerID] // requests of one buyer
+	allJoins *overload.Buckets[struct{}]         // joins of all visitors together
+	perBuyer *overload.Buckets[holdfast.BuyerID] // requests of one buyer
+
+	weights cache.Cache[draw.Hash, *draw.Weights] // by the seed of the draw
 }
 
 // New returns a Service. Call Open before the first request.
 func New(cfg Config) *Service {
-	perMinute := func(n float64) *overload.NetworkBuckets { return overload.NewNetworkShare(n/60, int(n), cfg.Frontends) }
 	return &Service{
-		cfg: cfg,
-		Calls: &overload.ServiceLimiter{
-			Name:     "captcha",
-			CallsMax: cfg.CallsMax,
-			Timeout:  queue.CaptchaTimeout,
-			ErrBusy:  queue.ErrChallengeUnavailable,
-		},
-		allJoins:        overload.NewBuckets[struct{}](float64(cfg.JoinsPerSecond), cfg.JoinsPerSecond),
-		joinsPerAddress: perMinute(cfg.AddressJoinsPerMinute),
-		delayedJoins:    perMinute(DelayedJoinsPerMinute),
-		perBuyer:        overload.NewBuckets[holdfast.BuyerID](cfg.SessionPerSecond, cfg.SessionBurst),
+		cfg:      cfg,
+		allJoins: overload.NewBuckets[struct{}](float64(cfg.JoinsPerSecond), cfg.JoinsPerSecond),
+		perBuyer: overload.NewBuckets[holdfast.BuyerID](cfg.SessionPerSecond, cfg.SessionBurst),
 	}
 }
 
@@ -99,14 +89,4 @@ func (s *Service) Open(ctx context.Context) (err error) {
 // that send its joins are added to wg, and end with ctx.
 func (s *Service) PrepareEvent(ctx context.Context, wg *sync.WaitGroup, e *eventcache.Event) {
 	e.Joins = queue.NewJoinBatcher(ctx, wg, s.cfg.Client, e.Ref)
-	e.Challenger = s.Challenger(e.Ref.ID)
-}
-
-// Challenger returns what issues and checks the anti-bot challenges of an event.
-func (s *Service) Challenger(event holdfast.EventID) queue.Challenger {
-	return queue.Challenger{
-		Event:   event,
-		MACKeys: func() mac.Keys { return s.cfg.Secret.Keys(clustersecret.ForChallenges, event) },
-		Captcha: s.cfg.Captcha,
-	}
 }

@@ -47,7 +47,7 @@ func (s *Service) ReportActivity(r *server.Request) (entry Entry, status queue.S
 	if entry, err = s.OwnEntry(r); err != nil {
 		return entry, status, err
 	}
-	if status = entry.Token.Status(r.Event.Queue()); status.State != holdfast.EntryAdmitted {
+	if status = s.tokenStatus(r, &entry, r.Event.Queue()); status.State != holdfast.EntryAdmitted {
 		return entry, status, nil
 	}
 	if _, err = s.IdentifyBuyer(r); err != nil { // it limits the buyer's requests
@@ -93,6 +93,12 @@ func (s *Service) startSession(r *server.Request, entry *Entry, status queue.Sta
 	case holdfast.TurnMissed:
 		status.State = holdfast.EntryRequeued
 		status.Position = refused.Entry.Position
+	case holdfast.TurnDeferred:
+		status.State = holdfast.EntryWaiting
+		status.Position = refused.Entry.Position
+		status.Deferred = true
+		entry.Token.State = queue.TokenDeferred
+		entry.Token.Position = status.Position
 	case holdfast.TurnPending:
 		// If the shard reports another position, it has moved the visitor back in the queue since their token was
 		// issued.

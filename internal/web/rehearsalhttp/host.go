@@ -129,6 +129,7 @@ func (h *host) sell(ctx context.Context) ([]byte, error) {
 		SaleTime:    time.Duration(asked.SaleSeconds) * time.Second,
 		WishPercent: int(asked.Wishes),
 		LoseLeader:  asked.LoseLeader,
+		Attacker:    asked.Attacker,
 		Seed:        uint64(asked.Seed),
 	}
 	plan.SetArrivalTime(time.Duration(asked.ArrivalSeconds) * time.Second)

@@ -45,6 +45,7 @@ func (s *Service) newWorker(ctx context.Context, r *running, limit uint32, to ht
 		Organization:   eventspec.RehearsalOrganization,
 		Account:        checkout.RehearsalAccount(r.ID),
 		ReconcileEvery: -1,
+		Traits:         s.cfg.Traits,
 		Logger:         s.cfg.Log.With("rehearsal", r.ID),
 	})
 	if err != nil {

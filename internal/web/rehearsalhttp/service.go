@@ -38,6 +38,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/traits"
 )
 
 // Config has what the service needs. All fields but Settlement and PublicURL are required.
@@ -45,6 +46,7 @@ type Config struct {
 	Name     string // of this frontend
 	Client   *client.Client
 	Secret   *clustersecret.Secrets
+	Traits   traits.Hasher
 	Accounts *checkout.Accounts
 	Budget   *budget.Budget
 	// Settlement is set on an edge frontend, which never hosts.

@@ -46,6 +46,7 @@ var outcomeStatus = map[holdfast.Outcome]int{
 	holdfast.HoldExpired:       http.StatusGone,
 	holdfast.HoldReleased:      http.StatusGone,
 	holdfast.HoldNotYours:      http.StatusForbidden,
+	holdfast.BuyerBanned:       http.StatusForbidden,
 	holdfast.SeatRestricted:    http.StatusForbidden,
 	holdfast.BuyerCoolingDown:  http.StatusTooManyRequests,
 	holdfast.SessionRequired:   http.StatusForbidden,
@@ -132,6 +133,8 @@ func HTTPError(err error) (status int, body errorBody) {
 			body.RemainingLimit = &refused.RemainingLimit
 		case holdfast.CodeRequired, holdfast.CodeInvalid, holdfast.CodeUsedUp:
 			body.Field = "code"
+		case holdfast.MailboxOverLimit:
+			body.Field = "mail"
 		}
 		return status, body
 	case errors.As(err, &failed):

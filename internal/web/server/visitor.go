@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/binary"
 	"encoding/hex"
@@ -21,6 +22,8 @@ type Visitor struct {
 	Rejoins   map[holdfast.EventID]uint8 // how often the browser has left the queue, by event
 	Account   Account                    // has the kind eventspec.Anonymous if not signed in
 	Token     string                     // the queue token from the Authorization header, if any
+	// Mail is the account's confirmed email address, encrypted: see signin.Service.VerifiedAddress.
+	Mail string
 }
 
 // identify identifies the sender of a request from its cookies and Authorization header.
@@ -30,9 +33,14 @@ func (s *Server) identify(r *http.Request) (v Visitor) {
 	if c, err := r.Cookie(CookieAccount); err == nil {
 		account = c.Value
 	}
+	if c, err := r.Cookie(CookieMail); err == nil {
+		v.Mail = c.Value
+	}
 	switch {
 	case strings.EqualFold(scheme, "Account"):
-		account = credential
+		var mail string
+		account, mail, _ = strings.Cut(credential, ".")
+		v.Mail = cmp.Or(mail, v.Mail)
 	case strings.EqualFold(scheme, "Queue"):
 		v.Token = credential
 	case strings.EqualFold(scheme, "Visitor"):
@@ -125,6 +133,7 @@ func (s *Server) decodeAccount(text string) (Account, bool) {
 func (r *Request) SetAccount(a Account) { r.SetCookie(CookieAccount, r.AccountText(a), AccountLife) }
 
 // AccountText returns the value of the account cookie, which a client without cookies sends as "Authorization: Account".
+// A dot and the value of CookieMail may follow it there.
 func (r *Request) AccountText(a Account) string {
 	return r.server.EncodeAccount(a, r.server.cfg.Now().Add(AccountLife))
 }

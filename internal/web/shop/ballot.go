@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/hex"
+	"iter"
 	"net/http"
 	"slices"
 	"time"
@@ -30,6 +31,9 @@ type BallotResponse struct {
 	OpensMs  int64    `json:"opens_ms"`
 	ClosesMs int64    `json:"closes_ms"`
 	Entries  int      `json:"entries"`
+	Banned   int      `json:"banned,omitempty"` // entries that staff excluded before the seal
+	// When the organizer called the ballot off after its seal. From draw_ms on, they may have known the result.
+	AbandonedMs int64 `json:"abandoned_ms,omitempty"`
 	// The SHA-256 of the record up to its seal, in hex. It is absent until the ballot is sealed, and without entries.
 	Digest       string `json:"digest,omitempty"`
 	DrawMs       int64  `json:"draw_ms,omitempty"` // when the draw becomes possible
@@ -67,6 +71,8 @@ func (s *Service) newBallotResponse(ctx context.Context, b *holdfast.Ballot) (Ba
 		OpensMs:      holdfast.WallMs(b.OpensAt),
 		ClosesMs:     holdfast.WallMs(b.ClosesAt),
 		Entries:      b.Entries,
+		Banned:       b.Banned,
+		AbandonedMs:  holdfast.WallMs(b.AbandonedAt),
 		Digest:       digestOf(b),
 		DrawMs:       holdfast.WallMs(b.DrawAt),
 		Round:        b.Round,
@@ -153,10 +159,11 @@ func (s *Service) datesOf(ctx context.Context, b *holdfast.Ballot) (dates ballot
 	return dates, nil
 }
 
-// Limits on downloads of a record. The budget limits how many run at once for an organization, and these keep one slow
-// reader from taking them all.
+// Limits on downloads of a record. One that waits for its reader costs only the memory of a page, so the budget admits many.
+// Few of them read from the shard at a time.
 const (
 	recordDownloadsPerNetwork = 2
+	recordReadsMax            = 4
 	recordDownloadMax         = 15 * time.Minute
 )
 
@@ -164,7 +171,7 @@ const (
 const recordMaxAge = "public, max-age=10"
 
 // getBallotRecord streams the public record of a ballot. A request that names the digest gets only that record, which
-// caches may keep for ever once the ballot is decided.
+// caches may keep for ever once the ballot is decided or abandoned.
 func (s *Service) getBallotRecord(r *server.Request) error {
 	phase, err := ballotPhase(r)
 	if err != nil {
@@ -181,8 +188,8 @@ func (s *Service) getBallotRecord(r *server.Request) error {
 	}
 	control := recordMaxAge
 	version := holdfast.BallotSealed
-	if ballot.State == holdfast.BallotDecided {
-		version = holdfast.BallotDecided
+	if ballot.State == holdfast.BallotDecided || ballot.State == holdfast.BallotAbandoned {
+		version = ballot.State
 		if wanted != "" {
 			control = httpcache.Forever
 		}
@@ -195,7 +202,8 @@ func (s *Service) getBallotRecord(r *server.Request) error {
 		return r.LimitExceeded(time.Minute, "too_many_downloads", "your network is already downloading records; try again later")
 	}
 	defer s.recordDownloads.Release(r.Address, 1)
-	return r.InTurn(budget.Export, func() error { return s.streamRecord(r, phase) })
+	defer s.cfg.Gate.Suspend(r.Address)()
+	return r.InTurn(budget.Download, func() error { return s.streamRecord(r, phase) })
 }
 
 // streamRecord writes each page of the record as it arrives. If that fails after the first, it cuts the connection, so that
@@ -206,7 +214,15 @@ func (s *Service) streamRecord(r *server.Request, phase *eventspec.Phase) error 
 	control := http.NewResponseController(r.Writer)
 	begun := false
 	// The leader answers, so the record is at least as far as the state from which its ETag was made.
-	for part, err := range conn.Pages(ctx, s.cfg.Client, r.Event.Ref, query.BallotRecord, query.BallotRequest{Phase: phase.Name}) {
+	next, stop := iter.Pull2(conn.Pages(ctx, s.cfg.Client, r.Event.Ref, query.BallotRecord, query.BallotRequest{Phase: phase.Name}))
+	defer stop()
+	for {
+		s.recordReads <- struct{}{}
+		part, err, ok := next()
+		<-s.recordReads
+		if !ok {
+			return nil
+		}
 		if err != nil && !begun {
 			return err
 		}
@@ -227,5 +243,4 @@ func (s *Service) streamRecord(r *server.Request, phase *eventspec.Phase) error 
 			panic(http.ErrAbortHandler)
 		}
 	}
-	return nil
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -16,8 +15,10 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
 	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/seatwish"
 	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
 
 // This file has a visitor's entry in a ballot: making it, changing it, withdrawing it, and taking its offer. Each of these
@@ -27,8 +28,8 @@ import (
 type EnterBallotRequest struct {
 	Wish seatwish.Wish `json:"wish"`
 	Code string        `json:"code,omitempty"` // access code; a change needs it again
-	// The address for the result. It is used only for a new entry of an account that has no confirmed address.
-	Mail string `json:"mail,omitempty"`
+	// A new entry needs the answer to the event's challenge, if it has one.
+	queue.ChallengeAnswer
 }
 
 // BallotEntryResponse is the visitor's entry in a ballot.
@@ -40,7 +41,8 @@ type BallotEntryResponse struct {
 	Receipt  string               `json:"receipt"`
 	Position int                  `json:"position,omitempty"` // in the order of the draw, from 1
 	Offer    *ballotOfferResponse `json:"offer,omitempty"`    // absent until seats were offered
-	// Why the entry can get no tickets, however many are free: event_closed, code_invalid or buyer_over_limit. Usually absent.
+	// Why the entry can get no tickets, however many are free: event_closed, code_invalid, buyer_over_limit or buyer_banned.
+	// Usually absent.
 	Obstacle string         `json:"obstacle,omitempty"`
 	Ballot   BallotResponse `json:"ballot"`
 }
@@ -195,19 +197,20 @@ func (s *Service) limitEntryChanges(r *server.Request, e *entrant) error {
 var errNoVault = apierror.New(http.StatusConflict, "ballot_needs_storage",
 	"this frontend stores no personal data, so it cannot take entries; you were not entered")
 
-// addEntrantAddress adds to the command what a new entry needs: its id, and the entrant's encrypted address.
+// addEntrantAddress adds to the command what a new entry needs: its id, its traits, and the entrant's encrypted address.
 func (s *Service) addEntrantAddress(r *server.Request, enter *command.EnterBallot, body *EnterBallotRequest) (err error) {
 	if s.cfg.Persons == nil {
 		return errNoVault
 	}
 	address, isVerified := s.cfg.SignIn.VerifiedAddress(r)
 	if !isVerified {
-		if address, err = email.Parse(body.Mail); err != nil {
-			return err
-		}
+		return signin.ErrEntrantUnknown
 	}
 	// Check the audience first, so that a refused visitor leaves no key on the nodes.
 	if err := s.cfg.Codes.CheckAudience(r, body.Code); err != nil {
+		return err
+	}
+	if err := s.cfg.Bots.Check(r, "ballot "+enter.Buyer.String(), &body.ChallengeAnswer); err != nil {
 		return err
 	}
 	if wait, ok := s.ballotEntries.Take(r.Address); !ok {
@@ -216,6 +219,7 @@ func (s *Service) addEntrantAddress(r *server.Request, enter *command.EnterBallo
 	var random [6]byte
 	_, _ = rand.Read(random[:]) // crypto/rand does not fail
 	enter.Entry = holdfast.NewBallotEntryID(r.Event.Ref.ID, s.cfg.Now(), random)
+	enter.Traits = s.cfg.Traits.Of(r.Event.FirstDate(), r.Address, address, "")
 	enter.MailHash = s.cfg.Persons.MailHash(r.Event.Spec().Organization, address)
 	to := person.Person{Mail: address, Language: r.Language().Tag}
 	enter.Person, err = s.cfg.Persons.Encrypt(r.Context(), r.Event.Ref.ID, enter.Entry, to)

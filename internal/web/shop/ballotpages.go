@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/web/botcheck"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/page"
@@ -54,7 +55,9 @@ func (s *Service) writeBallot(p *server.PageRequest, e *entrant, refused *EnterB
 	}
 	if v.State == holdfast.BallotOpen && v.Entrant.Known && !v.Entrant.Unavailable {
 		v.Form = entryFormView(p, e, refused)
-		v.Form.NeedsMail = e.Entry == nil && v.Entrant.Mail == ""
+	}
+	if v.Entrant.ByMail || v.Form != nil && e.Entry == nil {
+		v.Challenge = s.cfg.Bots.View(p)
 	}
 	if refused == nil { // a reload would send the form again
 		v.Refresh = refreshSeconds(&v, p.Now())
@@ -81,24 +84,26 @@ func ballotView(p *server.PageRequest, e *entrant) page.BallotView {
 	path := "/e/" + url.PathEscape(p.Event.Ref.Name) + "/ballot"
 	record := url.Values{"phase": {e.phase.Name}, "digest": {digestOf(b)}}
 	return page.BallotView{
-		Frame:      p.Frame,
-		Event:      present.EventHead(p),
-		Sale:       present.CurrentSale(p),
-		Path:       path + phaseQuery(p.Request, e.phase),
-		ReceiptURL: path + "/receipt.json" + phaseQuery(p.Request, e.phase),
-		State:      b.State,
-		Ended:      b.Ended,
-		OpensMs:    holdfast.WallMs(b.OpensAt),
-		ClosesMs:   holdfast.WallMs(b.ClosesAt),
-		DrawMs:     holdfast.WallMs(b.DrawAt),
-		IsDue:      !b.DrawAt.IsZero() && !p.Now().Before(b.DrawAt),
-		PayWithin:  p.Locale.Duration(int64(e.phase.Ballot.PayWithin())),
-		Entries:    b.Entries,
-		Winners:    b.Winners,
-		Seats:      b.Seats,
-		Digest:     digestOf(b),
-		RecordURL:  "/api/v1/events/" + url.PathEscape(p.Event.Ref.Name) + "/ballot/record?" + record.Encode(),
-		Beacon:     present.Beacon(p, &b.Beacon, b.Round),
+		Frame:       p.Frame,
+		Event:       present.EventHead(p),
+		Sale:        present.CurrentSale(p),
+		Path:        path + phaseQuery(p.Request, e.phase),
+		ReceiptURL:  path + "/receipt.json" + phaseQuery(p.Request, e.phase),
+		State:       b.State,
+		Ended:       b.Ended,
+		OpensMs:     holdfast.WallMs(b.OpensAt),
+		ClosesMs:    holdfast.WallMs(b.ClosesAt),
+		DrawMs:      holdfast.WallMs(b.DrawAt),
+		IsDue:       !b.DrawAt.IsZero() && !p.Now().Before(b.DrawAt),
+		PayWithin:   p.Locale.Duration(int64(e.phase.Ballot.PayWithin())),
+		Entries:     b.Entries,
+		Winners:     b.Winners,
+		Banned:      b.Banned,
+		AbandonedMs: holdfast.WallMs(b.AbandonedAt),
+		Seats:       b.Seats,
+		Digest:      digestOf(b),
+		RecordURL:   "/api/v1/events/" + url.PathEscape(p.Event.Ref.Name) + "/ballot/record?" + record.Encode(),
+		Beacon:      present.Beacon(p, &b.Beacon, b.Round),
 	}
 }
 
@@ -116,7 +121,6 @@ func (s *Service) entrantView(p *server.PageRequest, e *entrant, path string) pa
 		Known:  e.buyer != holdfast.BuyerID{},
 		ByMail: identity == eventspec.Anonymous || identity == eventspec.ByLink,
 	}
-	v.Unavailable = s.cfg.Persons == nil || v.ByMail && !s.cfg.Mailer.CanSend()
 	if identity == eventspec.ByAccount {
 		v.SignIn = "/signin/oidc?to=" + url.QueryEscape(path)
 	}
@@ -124,6 +128,12 @@ func (s *Service) entrantView(p *server.PageRequest, e *entrant, path string) pa
 		address, _ := s.cfg.SignIn.VerifiedAddress(p.Request)
 		v.Mail = address.String()
 	}
+	if v.Known && v.Mail == "" && e.Entry == nil && e.Ballot.State == holdfast.BallotOpen { // an account without an address
+		v.Known = false
+		v.ByMail = true
+	}
+	v.Unavailable = s.cfg.Persons == nil || v.ByMail && !s.cfg.Mailer.CanSend()
+	v.Confirmation = s.cfg.SignIn.ConfirmationView(p, path)
 	return v
 }
 
@@ -169,6 +179,8 @@ func obstacleText(tr *locale.Locale, entry *holdfast.BallotEntry) string {
 	switch {
 	case entry.Obstacle == 0:
 		return ""
+	case entry.Obstacle == holdfast.BuyerBanned:
+		return tr.Text("The organizer has excluded your entry. If that is a mistake, please contact the organizer.")
 	case !entry.Offer.IsZero():
 		return tr.Text("The date of your tickets was cancelled.")
 	case entry.Obstacle == holdfast.EventClosed:
@@ -190,7 +202,6 @@ func entryFormView(p *server.PageRequest, e *entrant, refused *EnterBallotReques
 	case refused != nil:
 		form.Wish = present.WishForm(p, e.dates, &refused.Wish)
 		form.Code = refused.Code
-		form.Mail = refused.Mail
 		form.Refused = true
 	case e.Entry != nil:
 		form.Wish = present.WishForm(p, e.dates, new(seatwish.FromBallot(&e.Entry.Wish, p.Event.Spec(), e.dates.refs())))
@@ -244,8 +255,7 @@ func (s *Service) ballotForm(p *server.PageRequest) error {
 func (s *Service) answerBallotForm(p *server.PageRequest, back string) error {
 	action := p.PostFormValue("action")
 	if action == "link" {
-		p.Form.Set("to", back)
-		return s.cfg.SignIn.MailSignInLink(p.Request)
+		return s.cfg.SignIn.SendConfirmation(p.Request, back)
 	}
 	e, err := s.readEntrant(p.Request)
 	if err != nil {
@@ -280,9 +290,9 @@ func (s *Service) answerBallotForm(p *server.PageRequest, back string) error {
 // entryForm makes or changes the entry. If that is refused, it shows the form again as the visitor has filled it in.
 func (s *Service) entryForm(p *server.PageRequest, e *entrant, back string) error {
 	body := EnterBallotRequest{
-		Wish: seatwish.FromForm(p.PostForm, p.Event.Spec()),
-		Code: p.PostFormValue("code"),
-		Mail: p.PostFormValue("mail"),
+		Wish:            seatwish.FromForm(p.PostForm, p.Event.Spec()),
+		Code:            p.PostFormValue("code"),
+		ChallengeAnswer: *botcheck.FormAnswer(p.Request),
 	}
 	mailed, err := s.enterBallot(p.Request, e, &body)
 	switch {

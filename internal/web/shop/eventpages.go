@@ -60,7 +60,7 @@ func (s *Service) eventPage(r *server.Request) error {
 	render := func(w io.Writer, frame page.Frame) error {
 		return s.cfg.Pages.Event(w, s.completeEventView(p, v, frame))
 	}
-	if v.Hold != nil || v.Join.Challenge.Kind != "" || v.Join.OpensInMs > 0 {
+	if v.Hold != nil || v.Join.Challenge.Kind != "" || v.Join.Confirmation != nil || v.Join.OpensInMs > 0 {
 		return p.Render(http.StatusOK, func(w io.Writer) error { return render(w, p.Frame) })
 	}
 	join := &v.Join
@@ -87,7 +87,7 @@ func (s *Service) personalEventView(p *server.PageRequest) page.EventView {
 	v := page.EventView{HasQueue: p.View.Event.Spec.Queue.Enabled, NeedsCode: codecheck.NeedsCode(p)}
 	if q, ok := s.cfg.Queue.EntryEvenIfExpired(p); ok && v.HasQueue {
 		v.InQueue = true
-		v.Admitted = q.Token.Status(p.View.Queue).State == holdfast.EntryAdmitted
+		v.Admitted = q.Token.Status(p.View.Queue, nil).State == holdfast.EntryAdmitted
 	} else if v.HasQueue {
 		v.Join = s.cfg.Queue.JoinFormView(p)
 	}

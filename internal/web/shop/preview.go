@@ -14,7 +14,6 @@ import (
 // picture is the address at which that person can load the event's picture.
 func (s *Service) PreviewEvent(r *server.Request, e view.Event, picture string) error {
 	r.Event = eventcache.Snapshot(e, s.cfg.Now())
-	r.Event.Challenger = s.cfg.Queue.Challenger(e.ID)
 	p := r.NewPage()
 	p.Frame.Languages = nil
 	p.Frame.Embeddable = false

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/process/cache"
+	"github.com/holdfast-db/holdfast/internal/web/botcheck"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
@@ -24,6 +25,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
 	"github.com/holdfast-db/holdfast/internal/web/signin"
+	"github.com/holdfast-db/holdfast/internal/web/traits"
 )
 
 // Config configures a Service. The fields that frontend.Config or frontend.Limits have too are described there.
@@ -39,6 +41,8 @@ type Config struct {
 	Queue    *queuehttp.Service
 	Codes    *codecheck.Checker
 	Mailer   *mailer.Mailer
+	Bots     *botcheck.Checker
+	Traits   traits.Hasher
 
 	PublicURL  string
 	Frontends  int
@@ -61,6 +65,7 @@ type Service struct {
 	ballotEntries   *overload.NetworkBuckets // new entries of each client network
 	entryChanges    *overload.Buckets[holdfast.BuyerID]
 	recordDownloads overload.NetworkUsage
+	recordReads     chan struct{} // a semaphore
 
 	programmeCache programmeCache
 	ballots        cache.Cache[ballotName, holdfast.Ballot]
@@ -73,6 +78,7 @@ func New(cfg Config) *Service {
 		waitlistJoins: overload.NewNetworkShare(waitlistJoinsPerMinute/60.0, waitlistJoinsPerMinute, cfg.Frontends),
 		ballotEntries: overload.NewNetworkShare(ballotEntriesPerHour/3600.0, ballotEntriesPerHour, cfg.Frontends),
 		entryChanges:  overload.NewBuckets[holdfast.BuyerID](1/entryChangeInterval.Seconds(), entryChangesBurst),
+		recordReads:   make(chan struct{}, recordReadsMax),
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/botcheck"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -33,6 +34,8 @@ type JoinWaitlistRequest struct {
 	// a date that uses the waiting room of another. It counts only after its owner has opened the link that is mailed
 	// to it, unless the visitor is signed in with it.
 	Mail string `json:"mail,omitempty"`
+	// The answer to the event's challenge is needed without a queue token, and for an address that is not confirmed.
+	queue.ChallengeAnswer
 }
 
 type WaitlistResponse struct {
@@ -127,6 +130,12 @@ func (s *Service) addToWaitlist(r *server.Request, entry *queuehttp.Entry,
 	verified, _ := s.cfg.SignIn.VerifiedAddress(r)
 	now := wish
 	confirm := !wish.Mail.IsZero() && wish.Mail != verified
+	if !hasToken || confirm {
+		action := "waitlist " + entry.Token.Key.Buyer().String() + wish.Mail.String()
+		if err := s.cfg.Bots.Check(r, action, &body.ChallengeAnswer); err != nil {
+			return response, err
+		}
+	}
 	if confirm {
 		if r.Event.Summary(s.cfg.Now()).Sale == holdfast.SaleClosed { // the shard would say so only after the mail
 			return response, &holdfast.Refusal{Outcome: holdfast.EventClosed}
@@ -188,6 +197,7 @@ func standingSection(spec *eventspec.Spec, tier *int) (section *int) {
 func (s *Service) submitWish(r *server.Request, entry *queuehttp.Entry, wish waitlistWish) (err error) {
 	join := command.JoinWaitlist{Proof: entry.EntryRef(r).Proof(), WithoutEntry: entry.TokenText == "",
 		Count: wish.Count, Tier: wish.Tier, Section: wish.Section, Wheelchair: wish.Wheelchair}
+	join.Traits = s.cfg.Traits.Of(r.Event.FirstDate(), r.Address, wish.Mail, "")
 	if !wish.Mail.IsZero() {
 		if wait, ok := s.waitlistJoins.Take(r.Address); !ok {
 			return r.LimitExceeded(wait, "too_many_waitlist_joins",
@@ -281,6 +291,9 @@ func (s *Service) waitlistPage(p *server.PageRequest) error {
 	if v.Sale.Ballot != nil && v.Offer == nil {
 		return p.Forward("/ballot")
 	}
+	if v.Joinable && v.NeedsMail {
+		v.Challenge = s.cfg.Bots.View(p)
+	}
 	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Waitlist(w, v) })
 }
 
@@ -303,7 +316,8 @@ func (s *Service) waitlistForm(p *server.PageRequest) error {
 	} else {
 		best := readBestSeatsForm(p.Request)
 		response, err = s.addToWaitlist(p.Request, &entry, JoinWaitlistRequest{Count: best.Count, Tier: best.Tier,
-			Section: best.Section, Mail: p.PostFormValue("mail"), Accessible: p.PostFormValue("accessible") != ""})
+			Section: best.Section, Mail: p.PostFormValue("mail"), Accessible: p.PostFormValue("accessible") != "",
+			ChallengeAnswer: *botcheck.FormAnswer(p.Request)})
 	}
 	switch {
 	case errors.Is(err, holdfast.SessionRequired):

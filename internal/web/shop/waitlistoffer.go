@@ -1,6 +1,7 @@
 package shop
 
 import (
+	"errors"
 	"io"
 	"net/http"
 
@@ -39,6 +40,9 @@ func (s *Service) offerForm(p *server.PageRequest) error {
 		return apierror.NotFound("offer")
 	}
 	_, err := s.claimOffer(p.Request, id)
+	if errors.Is(err, holdfast.HoldNotYours) { // only a ballot's offer belongs to someone before it is claimed
+		return p.RedirectError(errNotWinner, "/ballot")
+	}
 	if status, _ := server.HTTPError(err); status == http.StatusUnauthorized {
 		return p.RedirectError(err, "/queue") // it offers to sign in
 	}
@@ -48,13 +52,20 @@ func (s *Service) offerForm(p *server.PageRequest) error {
 	return p.Redirect("/waitlist")
 }
 
+var errNotWinner = apierror.New(http.StatusForbidden, holdfast.HoldNotYours.String(),
+	"these seats are held for the winner of a ballot; confirm the address with which you entered").WithSubcode("not_the_winner")
+
 // claimOffer makes the visitor the buyer of a mailed offer of the request's event.
 func (s *Service) claimOffer(r *server.Request, offer holdfast.HoldID) (client.HoldRef, error) {
 	ref, err := s.HoldRef(r, offer)
 	if err != nil {
 		return ref, err
 	}
-	if err := queue.ClaimOffer(r.Context(), s.cfg.Client, ref); err != nil {
+	var entrant holdfast.BuyerID
+	if key, err := s.cfg.SignIn.EntrantKey(r); err == nil {
+		entrant = key.Buyer()
+	}
+	if err := queue.ClaimOffer(r.Context(), s.cfg.Client, ref, entrant); err != nil {
 		return ref, err
 	}
 	r.SetCookie(CookieHold, offer.String(), server.VisitorLife)

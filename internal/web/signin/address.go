@@ -5,9 +5,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// CookieMail names the cookie that stores the visitor's verified mail address, encrypted.
-const CookieMail = "hf_mail"
-
 // EncryptAddress encrypts a mail address for storage in a link or cookie. Only DecryptAddress with the same account can
 // decrypt it.
 func (s *Service) EncryptAddress(a server.Account, address email.Address) string {
@@ -27,5 +24,5 @@ func (s *Service) DecryptAddress(a server.Account, text string) (email.Address, 
 // VerifiedAddress returns the mail address that the signed-in visitor has proved to own. ok is false if the cookie is
 // missing, or left over from a different account.
 func (s *Service) VerifiedAddress(r *server.Request) (address email.Address, ok bool) {
-	return s.DecryptAddress(r.Visitor.Account, r.CookieValue(CookieMail))
+	return s.DecryptAddress(r.Visitor.Account, r.Visitor.Mail)
 }

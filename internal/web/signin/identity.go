@@ -25,8 +25,8 @@ var IdentityNames = map[eventspec.Identity]string{
 // IdentityStrength says, for each way of identifying buyers, how hard it is to get around the ticket limit per person.
 // The API returns this text with the limit.
 var IdentityStrength = map[eventspec.Identity]string{
-	eventspec.Anonymous:   "counts browsers: one person with several browsers or devices counts several times",
-	eventspec.ByLink:      "counts mail addresses: one person with several addresses counts several times",
+	eventspec.Anonymous:   "counts browsers, mailboxes and cards: a person with several of each counts several times",
+	eventspec.ByLink:      "counts confirmed mailboxes and cards: a person with several of each counts several times",
 	eventspec.ByAccount:   "counts accounts at the sign-in provider: as strong as its rules for opening one",
 	eventspec.ByAssertion: "counts accounts of the shop: as strong as its rules for opening one",
 }
@@ -43,7 +43,7 @@ func (s *Service) NewAccount(kind eventspec.Identity, subject string) server.Acc
 }
 
 func errIdentityRequired(kind eventspec.Identity) error {
-	advice := map[eventspec.Identity]string{eventspec.ByLink: "request a link by mail first", eventspec.ByAccount: "sign in first", eventspec.ByAssertion: "come from the shop that sells this event"}[kind]
+	advice := map[eventspec.Identity]string{eventspec.ByLink: "confirm your email address first", eventspec.ByAccount: "sign in first", eventspec.ByAssertion: "come from the shop that sells this event"}[kind]
 	return &apierror.Error{
 		Status:  http.StatusUnauthorized,
 		Code:    "identity_required",
@@ -80,15 +80,16 @@ func (s *Service) EntrantKey(r *server.Request) (holdfast.QueueKey, error) {
 	spec := r.Event.Spec()
 	switch kind := spec.Queue.Identity; {
 	case kind == eventspec.Anonymous && account.Kind != eventspec.ByLink:
-		return holdfast.QueueKey{}, errEntrantUnknown
+		return holdfast.QueueKey{}, ErrEntrantUnknown
 	case kind != eventspec.Anonymous && !account.IsGoodFor(spec):
 		return holdfast.QueueKey{}, errIdentityRequired(kind)
 	}
 	return s.AccountKey(account, r.Event.FirstDate()), nil
 }
 
-var errEntrantUnknown = apierror.New(http.StatusUnauthorized, "identity_required",
-	"a ballot's entry belongs to a confirmed mail address; request a link by mail first").WithSubcode("entrant_unknown")
+// ErrEntrantUnknown means that the visitor of a ballot has no confirmed email address.
+var ErrEntrantUnknown = apierror.New(http.StatusUnauthorized, "identity_required",
+	"a ballot's entry belongs to a confirmed email address; confirm one first").WithSubcode("entrant_unknown")
 
 // AccountKey returns the key that identifies a signed-in visitor in an event's queue.
 func (s *Service) AccountKey(a server.Account, event holdfast.EventID) holdfast.QueueKey {

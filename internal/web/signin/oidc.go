@@ -102,7 +102,7 @@ func (s *Service) oidcCallback(r *server.Request) error {
 		return nil
 	}
 	if !address.IsZero() {
-		r.SetCookie(CookieMail, s.EncryptAddress(a, address), server.AccountLife)
+		r.SetCookie(server.CookieMail, s.EncryptAddress(a, address), server.AccountLife)
 	}
 	r.SetAccount(a)
 	return r.SeeOther(to)

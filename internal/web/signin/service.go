@@ -1,4 +1,4 @@
-// Package signin says who a buyer is. It signs visitors in by a mailed link (maillink.go), by OpenID Connect (oidc.go)
+// Package signin says who a buyer is. It signs visitors in by an emailed code or link (confirm.go), by OpenID Connect (oidc.go)
 // or by the assertion of an outside shop (assertion.go). From the account, or from the browser's secret, it derives the
 // key under which the shard knows the buyer (identity.go). Staff sign in through package officehttp.
 package signin
@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/botcheck"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 )
@@ -19,6 +21,8 @@ import (
 type Config struct {
 	Secret *clustersecret.Secrets
 	Mailer *mailer.Mailer
+	Bots   *botcheck.Checker
+	Events *eventcache.Cache
 	// AccountKey returns the key from which the ids of signed-in visitors are derived: for one event, or with 0 for
 	// the whole site. It must never change.
 	AccountKey func(holdfast.EventID) []byte

@@ -359,6 +359,7 @@ func (f *frontendHost) serve(ctx context.Context, c *client.Client, network tran
 		Client:               c,
 		Provider:             provider,
 		Name:                 name,
+		Traits:               person.NewVault(s.masterKeys, person.StoreOf(c)).AccountKey,
 		ConcurrentEffectsMax: 16,
 		ReconcileEvery:       reconcileEvery,
 		Logger:               logger,

@@ -53,11 +53,15 @@ func ballots() []State {
 	return []State{
 		in(holdfast.BallotUpcoming)("upcoming", asIs),
 		opened("confirm-address", asIs),
+		opened("type-code", func(v *page.BallotView) {
+			v.Entrant.Confirmation = &page.Confirmation{Mail: "ada@example.org", To: v.Path}
+			v.Challenge = page.Challenge{Kind: "work", URL: "/api/v1/events/moonlight/challenge", Wait: "18 seconds", WaitToken: "ab12cd"}
+		}),
 		opened("sign-in", func(v *page.BallotView) { v.Entrant = page.Entrant{SignIn: "/signin/oidc"} }),
 		opened("unavailable", func(v *page.BallotView) { v.Entrant.Unavailable = true }),
 		opened("form", func(v *page.BallotView) {
 			v.Entrant = page.Entrant{Known: true}
-			v.Form = &page.BallotForm{Wish: wishForm(), NeedsMail: true, NeedsCode: true}
+			v.Form = &page.BallotForm{Wish: wishForm(), NeedsCode: true}
 			v.Form.Wish.Dates = []page.EventHead{Head(), {Name: "moonlight-2", When: "Sunday, 13 June 2027, 18:00"}}
 		}),
 		opened("entered", func(v *page.BallotView) {

@@ -62,10 +62,10 @@ func waitingRoom() []State {
 		outside("join-work", page.JoinForm{
 			Open: true,
 			Challenge: page.Challenge{
-				Kind:  "work",
-				Value: "ab12cd",
-				Bits:  12,
-				Other: &page.Link{Text: "wait half a minute instead", URL: "/e/moonlight/queue?wait=1"},
+				Kind:    "work",
+				URL:     "/api/v1/events/moonlight/queue/challenge",
+				Wait:    "18 seconds",
+				WaitURL: "/e/moonlight/delay",
 			},
 		}),
 		outside("join-captcha", page.JoinForm{

@@ -1,5 +1,6 @@
 // The checkout: starts the payment, confirms it with the provider, and polls the server, which asks the provider itself.
 import { $, $$, announce, api, errorMessage, newKey, pause, retryAfter, t, undecided } from './live.js';
+import { answer } from './challenge.js';
 import { mountStripe } from './stripeform.js';
 
 const root = $('#checkout'), data = root?.dataset, hold = data && `/api/v1/holds/${data.hold}`;
@@ -46,9 +47,9 @@ async function start() {
   const f = form.elements;
   const group = prefix => Object.fromEntries([...new FormData(form)].filter(([name]) => name.startsWith(prefix)).map(([name, value]) => [name.slice(prefix.length), value]));
   const details = { mail: f.mail.value, name: f.name.value, promo: f.promo.value, answers: group('answers.'), billing: group('billing.') };
-  Object.assign(details, { seats: f.seats.value.match(/\d+/g)?.map(Number), total_minor: Number(f.total.value) });
+  Object.assign(details, { seats: f.seats.value.match(/\d+/g)?.map(Number), total_minor: Number(f.total.value) }, await answer(form));
   const r = await api('POST', `${hold}/checkout`, details, idempotencyKey ||= newKey());
-  if (r.body.error?.code === 'hold_changed') return void form.submit(); // its answer is the new order, with what was typed
+  if (/^(hold_changed|challenge_)/.test(r.body.error?.code)) return void form.submit(); // its answer is the new order, with what was typed
   if (!r.ok) {
     if (!undecided(r)) idempotencyKey = null; // the server has decided: the next press of Pay is a new request
     const field = f[r.body.error?.field];

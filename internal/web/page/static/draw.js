@@ -14,7 +14,17 @@ async function recordHash(r) {
     next += h.count;
     chain = await sha([3], chain, integer(h.base, 4), integer(h.count, 4), bytes(h.root));
   }
+  if (r.crowded?.length) chain = await sha([6], chain, integer(r.networks, 4), ...r.crowded.map(n => join([bytes(n.network), integer(n.entries, 4), [n.banned ? 1 : 0]])));
   return next === r.cohort ? hex(chain) : null;
+}
+
+// weight is NetworkWeight of package fsm/draw.
+function weight({ entries, banned }, networks) {
+  if (banned) return 0;
+  if (entries <= 8 || networks <= 1) return entries;
+  let bound = Math.max(8, Math.min(Math.ceil(networks / 2), 64), Math.floor(networks / 100));
+  if (entries > 2 * networks) bound = Math.max(Number(BigInt(bound) * BigInt(2 * networks) ** 2n / BigInt(entries) ** 2n), 1);
+  return Math.min(entries, bound);
 }
 
 // verifyBeacon checks the number of the round and its signature.
@@ -58,9 +68,12 @@ async function verify(data, report) {
   if (r.beacon) await report(r.fallback ? t('The public random number was not published in time') : t('The public random number is the right one, and its signature is valid'), await verifyBeacon(r));
   await report(t('The seed results from the secret number, the list and the public random number'),
     hex(await hmac(secret, bytes(r.chain), integer(r.cohort, 4), bytes(r.round ? r.round.signature.padEnd(128, '0') : ''))) === r.seed);
+  const crowded = (r.crowded || []).map(n => ({ ...n, weight: weight(n, r.networks) }));
+  r.deferred = crowded.reduce((sum, n) => sum + n.entries - n.weight, 0);
+  if (r.deferred) await report(t('Entries that come last, because their network has too many or was excluded: {count}', { count: count(r.deferred) }), r.deferred <= r.cohort);
   if (!own) return;
   await report(t('Your queue number, {number}, is in the list', { number: count(own.number + 1) }), await verifyInclusion(r, own.number, data.key, own.path));
-  await report(t('Your position is {position}', { position: count(await computePosition(r, own.number, data.key) + 1) }), true);
+  await report(t('Your position is {position}', { position: count(await computePosition(r, own.number, data.key, crowded.find(n => n.network === data.network)) + 1) }), true);
 }
 
 $('#verify-draw')?.addEventListener('click', async e => {

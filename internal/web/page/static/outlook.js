@@ -8,10 +8,12 @@ export async function hmac(key, ...parts) {
   return new Uint8Array(await crypto.subtle.sign('HMAC', k, join(parts)));
 }
 
-export async function computePosition({ seed, cohort }, number, key) {
+// computePosition follows package fsm/draw. crowd has the entries and the weight of the visitor's network, if that is crowded.
+export async function computePosition({ seed, cohort, deferred = 0 }, number, key, crowd = { entries: 1, weight: 1 }) {
   if (number >= cohort) return number;
-  const lot = new DataView((await hmac(bytes(seed), bytes(key))).buffer).getBigUint64(0);
-  return Number(lot * BigInt(cohort) >> 64n);
+  const lot = new DataView((await hmac(bytes(seed), bytes(key))).buffer).getBigUint64(0) * BigInt(crowd.entries);
+  const of = n => Number(BigInt.asUintN(64, lot) * BigInt(n) >> 64n), front = cohort - deferred;
+  return lot >> 64n < crowd.weight ? of(front) : front + of(deferred);
 }
 
 function availability(d, ahead) {

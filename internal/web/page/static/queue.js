@@ -45,6 +45,7 @@ function show(entry) {
   }
   const message = $('[data-show=message]'), said = entry.message || '';
   if (message && message.textContent !== said) message.parentNode.hidden = !(message.textContent = said);
+  if (entry.deferred) $('[data-show=deferred]')?.removeAttribute('hidden');
   const delay = $('[data-show=delay]');
   if (delay && !me) delay.hidden = !(delay.textContent = entry.wait_reason || '');
 }
@@ -52,8 +53,8 @@ function show(entry) {
 const wait = ms => { clearTimeout(timer); timer = setTimeout(poll, jitter(ms)); };
 
 function readEntry() {
-  const { number, entryKey: key, event } = root()?.dataset || {};
-  me = key && { number: Number(number), key, event };
+  const { number, entryKey: key, event, network } = root()?.dataset || {};
+  me = key && { number: Number(number), key, event, network };
 }
 
 // fromDocument returns the visitor's entry as a frontend would, or nothing if a frontend must be asked.
@@ -61,7 +62,9 @@ async function fromDocument() {
   const r = await api('GET', `/api/v1/events/${me.event}/queue`), d = r.body;
   if (!r.ok) return r;
   if (d.commitment !== (me.commitment ??= d.commitment)) return me = null; // a new phase has a new queue
-  if (d.seed && crypto.subtle) me.position ??= await computePosition({ seed: d.seed, cohort: d.drawn_entries }, me.number, me.key);
+  const isCrowded = d.crowded?.match(/../g).includes(me.network?.slice(0, 2)); // a frontend then says the position, once
+  const draw = { seed: d.seed, cohort: d.drawn_entries, deferred: d.deferred_entries };
+  if (d.seed && crypto.subtle && !isCrowded) me.position ??= await computePosition(draw, me.number, me.key);
   if (d.seed && !(me.position >= d.called_up_to)) return null;
   return { ok: true, shared: true, body: { ...d, ...me, ...outlook(d, me.position) } };
 }
@@ -107,13 +110,14 @@ async function poll() {
   if (finalScreens.includes(root().dataset.screen)) return;
   let r = me && await fromDocument();
   // The first sign of the turn is enough: the wish starts the session. If that is too early, a frontend says when.
-  if (me && !r && !me.called) {
+  if (me?.position >= 0 && !r && !me.called) {
     me.called = true;
     if (await holdWish()) return;
   }
   r ||= await api('GET', `/api/v1/events/${root().dataset.event}/queue/entry`);
   if (r.body.state === 'admitted' && await holdWish()) return;
   if (r.status === 401) await showOwn(); // renews an expired token
+  if (r.status === 403) return showOwn(); // its button says why
   if (!r.ok) {
     const note = $('[data-show=connection]');
     if (note) note.textContent = t('Reconnecting. You keep your place.');
@@ -123,6 +127,7 @@ async function poll() {
   const p = r.body, page = root().dataset;
   const changed = [p.page, p.paused, p.leaderless, p.sale].join('|') !== page.key;
   if (me) me.position ??= p.position ?? undefined;
+  if (me && p.deferred) Object.assign(me, { deferred: true, position: p.position, called: false });
   if (r.shared && (changed || p.wait_reason !== page.reason)) await showShared(p);
   else if (changed) await showOwn();
   else show(p);
@@ -132,7 +137,7 @@ async function poll() {
 }
 
 document.addEventListener('joined', async ({ detail: entry }) => {
-  me = { number: entry.number, key: entry.key, event: entry.event };
+  me = { number: entry.number, key: entry.key, event: entry.event, network: entry.network };
   if (!await showShared(entry)) location.reload();
   scrollTo(0, 0);
   wait(1000);

@@ -1,0 +1,208 @@
+package bots
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
+)
+
+// This file takes one identity through a waiting room or a ballot.
+
+// An agent is a fan, or one identity of a script.
+type agent struct {
+	*visitor.Visitor
+	sale    *Sale
+	conduct conduct
+	buyer   visitor.Buyer
+	tickets int // that it wants
+
+	onWaitlist bool
+}
+
+// A conduct is what an agent does with its chances. shop and settle report whether the agent is done.
+type conduct interface {
+	entered()
+	failed(error)
+	shop(context.Context, *agent) (done bool)                 // the agent has a session
+	settle(context.Context, *agent, visitor.Hold) (done bool) // it has an offer
+}
+
+const (
+	// retryPause is how long, in life, an agent waits before it tries again.
+	retryPause = 20 * time.Second
+	// waitlistPoll is how often an agent on the waitlist looks for an offer while any seats are held.
+	waitlistPoll = 2 * time.Minute
+)
+
+func codeOf(err error) string {
+	if refusal, ok := errors.AsType[*visitor.APIError](err); ok {
+		return refusal.Code
+	}
+	return ""
+}
+
+// pause takes note of a failed request, and waits until it is worth repeating. It returns false if ctx has ended.
+func (a *agent) pause(ctx context.Context, err error) bool {
+	a.conduct.failed(err)
+	wait := a.sale.scale(retryPause)
+	if refusal, ok := errors.AsType[*visitor.APIError](err); ok {
+		wait = max(wait, a.sale.scale(refusal.RetryAfter))
+	}
+	return timing.Sleep(ctx, wait)
+}
+
+// insist repeats a request until it succeeds. It returns false if ctx has ended.
+func (a *agent) insist(ctx context.Context, send func() error) bool {
+	for {
+		if err := send(); err == nil || !a.pause(ctx, err) {
+			return err == nil
+		}
+	}
+}
+
+// run returns when the agent is done, or ctx has ended.
+func (a *agent) run(ctx context.Context) {
+	if a.sale.Spec.Queue.Enabled {
+		a.queue(ctx)
+	} else {
+		a.enterBallot(ctx)
+	}
+}
+
+func (a *agent) queue(ctx context.Context) {
+	var entry visitor.QueueEntry
+	keep := func(got visitor.QueueEntry, err error) error {
+		if err == nil {
+			entry = got
+		}
+		return err
+	}
+	if !a.insist(ctx, func() error { return keep(a.Join(ctx)) }) {
+		return
+	}
+	a.conduct.entered()
+
+	polledAt := time.Now()
+	isNews := func(status *queue.StatusDocument) bool {
+		switch {
+		case status.Seed == "":
+			return false
+		case entry.Position == nil, *entry.Position < status.CalledUpTo && !a.onWaitlist:
+			return true
+		case a.onWaitlist:
+			return status.HeldSeats+status.FreeSeats > 0 && time.Since(polledAt) > a.sale.scale(waitlistPoll) ||
+				*entry.Position < status.CalledUpTo && status.FreeSeats > 0
+		}
+		return status.Screen == "sold_out"
+	}
+	for done := false; !done && a.sale.awaitStatus(ctx, isNews); polledAt = time.Now() {
+		if err := keep(a.QueueEntry(ctx)); err != nil {
+			a.pause(ctx, err)
+			continue
+		}
+		switch {
+		case entry.State == holdfast.EntryFinished.String(), entry.State == holdfast.EntryLeft.String():
+			return
+		case entry.Hold != "": // an offer
+			a.onWaitlist = false
+			hold, err := a.GetHold(ctx, entry.Hold)
+			done = err == nil && a.conduct.settle(ctx, a, hold)
+		case entry.State == holdfast.EntryAdmitted.String():
+			a.onWaitlist = false // an offer may have come and gone; joining again does no harm
+			done = a.conduct.shop(ctx, a)
+		}
+		if !done && a.isSoldOut() {
+			done = codeOf(a.joinWaitlist(ctx)) == holdfast.BuyerBanned.String()
+		}
+	}
+}
+
+// joinWaitlist does nothing for an agent that is on it.
+func (a *agent) joinWaitlist(ctx context.Context) error {
+	if a.onWaitlist {
+		return nil
+	}
+	err := a.JoinWaitlist(ctx, a.tickets)
+	a.onWaitlist = err == nil
+	if err != nil {
+		a.pause(ctx, err)
+	}
+	return err
+}
+
+func (a *agent) isSoldOut() bool {
+	a.sale.mu.Lock()
+	defer a.sale.mu.Unlock()
+	return a.sale.status.Screen == "sold_out"
+}
+
+// hold asks for the best seats. If there are none, the agent joins the waitlist, as the page suggests.
+func (a *agent) hold(ctx context.Context, count int) (visitor.Hold, error) {
+	hold, err := a.Hold(ctx, visitor.NewKey(), visitor.SeatSelection{Wish: &visitor.Wish{Count: count, AllowSplit: true}})
+	if codeOf(err) == holdfast.WishUnmet.String() {
+		_ = a.joinWaitlist(ctx) // the next refusal tries again
+	}
+	return hold, err
+}
+
+// stayActive reports activity, and whether the session goes on while seats may still come back.
+func (a *agent) stayActive(ctx context.Context) bool {
+	entry, err := a.ReportActivity(ctx)
+	return err == nil && entry.State == holdfast.EntryAdmitted.String() && entry.Hold == "" && !a.isSoldOut()
+}
+
+// pay pays for a hold. If the shop refuses the buyer, reason says why.
+func (a *agent) pay(ctx context.Context, hold visitor.Hold, card string) (reason string, _ error) {
+	confirmation, err := a.PayHold(ctx, hold.ID, visitor.Purchase{Buyer: a.buyer, Provider: a.sale.Provider, Card: card})
+	for _, refusal := range []holdfast.Outcome{holdfast.BuyerBanned, holdfast.MailboxOverLimit} {
+		if codeOf(err) == refusal.String() {
+			return refusal.String(), err
+		}
+	}
+	return confirmation.Reason, err
+}
+
+func (a *agent) enterBallot(ctx context.Context) {
+	inbox := make(chan []byte, 1)
+	a.sale.inboxes.Store(a.buyer.Mail, inbox)
+	nextEmail := func() []byte {
+		select {
+		case raw := <-inbox:
+			return raw
+		case <-ctx.Done():
+			return nil
+		}
+	}
+	var confirmation string
+	if !a.insist(ctx, func() (err error) {
+		confirmation, err = a.RequestCode(ctx, a.buyer.Mail)
+		return err
+	}) {
+		return
+	}
+	code := confirmationCode.FindSubmatch(nextEmail())
+	if code == nil || !a.insist(ctx, func() error { return a.ConfirmAddress(ctx, confirmation, string(code[1])) }) {
+		return
+	}
+	for {
+		err := a.EnterBallot(ctx, visitor.Wish{Count: a.tickets, AllowSplit: true})
+		if err == nil {
+			break
+		}
+		if codeOf(err) == holdfast.BallotNotOpen.String() || !a.pause(ctx, err) {
+			return
+		}
+	}
+	a.conduct.entered()
+	for nextEmail() != nil {
+		if hold, err := a.TakeBallotOffer(ctx); err == nil {
+			a.conduct.settle(ctx, a, hold)
+			return // an entry gets one offer
+		}
+	}
+}

@@ -1,0 +1,240 @@
+package bots
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
+)
+
+// Attacker describes a script. Each has an email domain of its own, invents names, solves puzzles, confirms its addresses and
+// retries. One without cards wants to stop the sale.
+type Attacker struct {
+	Name     string
+	Networks int
+	Entries  int // how many it keeps in the sale, if nothing else is asked for
+	Cards    int
+	Hoards   bool // it holds seats for as long as it can; otherwise one without cards only keeps its sessions alive
+}
+
+// Attackers are those of organization.RehearsalAttackers. Do not modify it.
+var Attackers = []Attacker{
+	{Name: "one-card", Networks: 1, Entries: 1000, Cards: 1},
+	{Name: "farm", Networks: 500, Entries: 1000, Cards: 20},
+	{Name: "idle", Networks: 1, Entries: 1000},
+	{Name: "hoard", Networks: 1, Entries: 1000, Hoards: true},
+	{Name: "idle-farm", Networks: 500, Entries: 500},
+	{Name: "hoard-farm", Networks: 500, Entries: 500, Hoards: true},
+}
+
+// AttackerNamed finds one of Attackers.
+func AttackerNamed(name string) (_ Attacker, ok bool) {
+	if i := slices.IndexFunc(Attackers, func(a Attacker) bool { return a.Name == name }); i >= 0 {
+		return Attackers[i], true
+	}
+	return Attacker{}, false
+}
+
+// ScriptDomain is the scripts' own email domain.
+const ScriptDomain = "tout.example"
+
+const (
+	// scriptNetworks is the number of a script's first network. No crowd is so large.
+	scriptNetworks = 12 << 20
+	// refusalsPerCard is after how many refusals a script believes that a card is used up.
+	refusalsPerCard = 3
+	// joinInterval spreads the script's first requests a little, because the shop shares this machine.
+	joinInterval = 4 * time.Millisecond
+	// lastMoment is how long before the end of a hold a hoarder prolongs it.
+	lastMoment = 500 * time.Millisecond
+)
+
+// Script is an attacker at work. It implements conduct, and is safe for concurrent use.
+type Script struct {
+	sale     *Sale
+	attacker Attacker
+	entries  int
+
+	mu         sync.Mutex
+	results    organizer.AttackResults
+	identities int
+	refusals   []int // of each card
+	payments   int
+	paid       []holdfast.HoldID
+	disguised  bool
+}
+
+// NewScript returns a script that keeps this many entries in the sale.
+func NewScript(sale *Sale, attacker Attacker, entries int) *Script {
+	return &Script{sale: sale, attacker: attacker, entries: entries, refusals: make([]int, attacker.Cards)}
+}
+
+// Run attacks until ctx ends. In a waiting room, a new identity takes the place of each that is used up.
+func (s *Script) Run(ctx context.Context) {
+	var running sync.WaitGroup
+	for i := 0; i < s.entries && timing.Sleep(ctx, joinInterval); i++ {
+		running.Go(func() {
+			for again := true; again; again = s.sale.Spec.Queue.Enabled && timing.Sleep(ctx, s.sale.scale(retryPause)) {
+				s.newIdentity(scriptNetworks + i%s.attacker.Networks).run(ctx)
+			}
+		})
+	}
+	running.Wait()
+}
+
+func (s *Script) newIdentity(network int) *agent {
+	rules := s.sale.Spec.HoldRules.WithDefaults()
+	tickets := int(rules.SeatsPerHold)
+	if rules.SeatsPerBuyer > 0 {
+		tickets = min(tickets, int(rules.SeatsPerBuyer))
+	}
+	return &agent{Visitor: s.sale.newVisitor(network), sale: s.sale, conduct: s, tickets: tickets, buyer: s.newBuyer()}
+}
+
+func (s *Script) newBuyer() visitor.Buyer {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.identities++
+	domain := ScriptDomain
+	if s.disguised {
+		domain = "gmail.com"
+	}
+	return visitor.Buyer{Mail: fmt.Sprintf("guest%d@%s", s.identities, domain), Name: fmt.Sprint("Guest ", s.identities)}
+}
+
+// Regroup is the script's answer to a cancellation: it tries all its cards again, with mailboxes at a public provider.
+func (s *Script) Regroup() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.disguised = true
+	clear(s.refusals)
+}
+
+// Results returns what the script has got so far.
+func (s *Script) Results() organizer.AttackResults {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.results
+}
+
+// PaidHolds returns the holds that the script has tried to pay.
+func (s *Script) PaidHolds() []holdfast.HoldID {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.paid)
+}
+
+func (s *Script) locked(change func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	change()
+}
+
+func (s *Script) entered()     { s.locked(func() { s.results.Entries++ }) }
+func (s *Script) failed(error) {}
+
+// nextCard takes the cards in turn. ok is false if all are used up.
+func (s *Script) nextCard() (card int, ok bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for range s.refusals {
+		s.payments++
+		if card = s.payments % len(s.refusals); s.refusals[card] < refusalsPerCard {
+			return card, true
+		}
+	}
+	return 0, false
+}
+
+func (s *Script) hasCards() (has bool) {
+	s.locked(func() { has = slices.ContainsFunc(s.refusals, func(n int) bool { return n < refusalsPerCard }) })
+	return has
+}
+
+func (s *Script) shop(ctx context.Context, a *agent) (done bool) {
+	s.locked(func() { s.results.Turns++ })
+	if s.attacker.Cards > 0 && !s.hasCards() { // it makes room for its next identity, which may get returned seats
+		return a.Leave(ctx) == nil
+	}
+	for a.stayActive(ctx) {
+		if s.attacker.Cards == 0 && !s.attacker.Hoards {
+			timing.Sleep(ctx, time.Duration(s.sale.Spec.Queue.WithDefaults().IdleMs)*time.Millisecond/2)
+			continue
+		}
+		a.SwitchFrontend() // each counts a network's seats by itself
+		hold, err := a.hold(ctx, a.tickets)
+		for count := a.tickets / 2; count > 0 && err != nil; count /= 2 { // fewer seats are better than none
+			hold, err = a.hold(ctx, count)
+		}
+		if err != nil {
+			a.pause(ctx, err)
+		} else if s.useSeats(ctx, a, hold) {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *Script) settle(ctx context.Context, a *agent, hold visitor.Hold) (done bool) {
+	s.locked(func() { s.results.Turns++ })
+	return s.useSeats(ctx, a, hold)
+}
+
+func (s *Script) useSeats(ctx context.Context, a *agent, hold visitor.Hold) (done bool) {
+	switch {
+	case s.attacker.Cards > 0:
+		return s.buy(ctx, a, hold)
+	case s.attacker.Hoards:
+		hoard(ctx, a, hold)
+	default:
+		timing.Sleep(ctx, time.Duration(hold.RemainingMs)*time.Millisecond)
+	}
+	return false
+}
+
+// buy tries one card after the other. Seats that it cannot buy are of no use to it.
+func (s *Script) buy(ctx context.Context, a *agent, hold visitor.Hold) (done bool) {
+	id, _ := holdfast.ParseHoldID(hold.ID) // a frontend has made it
+	s.locked(func() { s.paid = append(s.paid, id) })
+	for card, ok := s.nextCard(); ok; card, ok = s.nextCard() {
+		a.buyer = s.newBuyer()
+		reason, err := a.pay(ctx, hold, visitor.NumberedCard(visitor.CardAccepted, uint64(card)))
+		switch {
+		case err == nil:
+			s.locked(func() { s.results.Tickets += len(hold.Seats) })
+			return true
+		case reason != "":
+			s.locked(func() {
+				s.results.Voided++
+				s.refusals[card]++
+			})
+		case codeOf(err) == holdfast.HoldExpired.String(), !a.pause(ctx, err):
+			return false
+		}
+	}
+	_ = a.Release(ctx, hold.ID) // otherwise it expires
+	return false
+}
+
+// hoard keeps seats for as long as the shop allows: it extends the hold at the last moment, and then begins a payment.
+func hoard(ctx context.Context, a *agent, hold visitor.Hold) {
+	wait := func(remainingMs int64) { timing.Sleep(ctx, time.Duration(remainingMs)*time.Millisecond-lastMoment) }
+	wait(hold.RemainingMs)
+	if extended, err := a.Extend(ctx, hold.ID); err == nil {
+		wait(extended.RemainingMs)
+	}
+	if checkout, err := a.Checkout(ctx, visitor.NewKey(), hold.ID, a.buyer); err == nil {
+		wait(checkout.RemainingMs)
+	}
+	for isOpen := true; isOpen && timing.Sleep(ctx, lastMoment+rand.N(lastMoment)); {
+		now, err := a.GetHold(ctx, hold.ID)
+		isOpen = err == nil && (now.State == holdfast.HoldHeld.String() || now.State == holdfast.HoldPaying.String())
+	}
+}

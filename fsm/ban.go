@@ -1,0 +1,193 @@
+package fsm
+
+import (
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file has what staff decide about groups of buyers, and carries out a ban. review.go finds the groups. A decision is
+// stored with one date, and holds for all dates of its show.
+
+// A decision is one holdfast.Decision other than Undecided.
+type decision struct {
+	Group    holdfast.Group    `cbor:"1,keyasint"`
+	Decision holdfast.Decision `cbor:"2,keyasint"`
+	AtMs     int64             `cbor:"3,keyasint"`
+	Appeal   string            `cbor:"4,keyasint,omitzero"`
+}
+
+// decisionsBytesMax limits an event's encoded decisions.
+const decisionsBytesMax = holdfast.DecisionsMax * (utf8.UTFMax*holdfast.AppealTextMax + 48)
+
+// hasValidDecisions reports whether the decisions are within their limits, and sorted by group.
+func (l *eventLife) hasValidDecisions() bool {
+	for i, d := range l.Decisions {
+		isKnown := d.Group.Kind < holdfast.TraitKindCount && d.Decision > holdfast.Undecided && d.Decision <= holdfast.BannedAndCancelled
+		if !isKnown || d.Group.Trait.IsZero() || i > 0 && l.Decisions[i-1].Group.Compare(d.Group) >= 0 {
+			return false
+		}
+	}
+	return len(l.Decisions) <= holdfast.DecisionsMax
+}
+
+func (l *eventLife) searchDecision(g holdfast.Group) (at int, found bool) {
+	return slices.BinarySearchFunc(l.Decisions, g, func(d decision, g holdfast.Group) int { return d.Group.Compare(g) })
+}
+
+// hasDecisions reports whether staff have decided about any group of the event's show.
+func (s *state) hasDecisions(e *event) bool {
+	hasAny := func(index uint16) bool { return len(s.events[index].life.Decisions) > 0 }
+	return len(e.life.Decisions) > 0 || slices.ContainsFunc(e.otherDates, hasAny)
+}
+
+// findDecision returns the show's decision about a group, or the zero value.
+func (s *state) findDecision(e *event, g holdfast.Group) decision {
+	if at, found := e.life.searchDecision(g); found {
+		return e.life.Decisions[at]
+	}
+	for _, index := range e.otherDates {
+		if at, found := s.events[index].life.searchDecision(g); found {
+			return s.events[index].life.Decisions[at]
+		}
+	}
+	return decision{}
+}
+
+func (s *state) decisionOn(e *event, g holdfast.Group) holdfast.Decision {
+	return s.findDecision(e, g).Decision
+}
+
+// isExempt reports whether staff have allowed the mailbox of a person.
+func (s *state) isExempt(e *event, traits *holdfast.Traits) bool {
+	return s.decisionOn(e, holdfast.Group{Kind: holdfast.Mailbox, Trait: traits[holdfast.Mailbox]}) == holdfast.Allowed
+}
+
+// strictestBan returns the strictest ban of a group to which the traits belong, or the zero value.
+func (s *state) strictestBan(e *event, traits *holdfast.Traits) (ban decision) {
+	if s.isExempt(e, traits) {
+		return ban
+	}
+	for kind, trait := range traits {
+		d := s.findDecision(e, holdfast.Group{Kind: holdfast.TraitKind(kind), Trait: trait})
+		if d.Decision.Bans() && d.Decision > ban.Decision {
+			ban = d
+		}
+	}
+	return ban
+}
+
+// isBanned reports whether a person belongs to a banned group, or has the mailbox or the card of an order that does. So a
+// script with a new domain cannot use its old cards.
+func (m *Machine) isBanned(e *event, traits *holdfast.Traits) bool {
+	s := &m.state
+	switch {
+	case !s.hasDecisions(e) || s.isExempt(e, traits):
+		return false
+	case s.strictestBan(e, traits).Decision.Bans():
+		return true
+	}
+	for _, kind := range personalKinds {
+		for order := range m.ordersWithTrait(e, holdfast.Group{Kind: kind, Trait: traits[kind]}) {
+			if s.strictestBan(e, s.traitsOf(s.orders.At(order))).Decision.Bans() {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// decideGroup records a decision. A ban ends the group's waitlist entries and unpaid ballot offers at once, and an order sweep
+// then cancels its orders.
+func (m *Machine) decideGroup(c *command.DecideGroup) holdfast.Outcome {
+	e := m.liveEvent(c.Event)
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+	_, isStored := e.life.searchDecision(c.Group())
+	if !isStored && c.Decision != holdfast.Undecided && len(e.life.Decisions) >= m.limit(holdfast.DecisionsMax) {
+		return holdfast.DecisionsFull
+	}
+	m.dropDecision(e, c.Group())
+	if c.Decision != holdfast.Undecided {
+		at, _ := e.life.searchDecision(c.Group())
+		d := decision{c.Group(), c.Decision, m.state.wallMs, strings.Clone(c.Appeal)}
+		e.life.Decisions = slices.Insert(slices.Clip(e.life.Decisions), at, d)
+	}
+	for _, date := range m.state.showOf(e) {
+		m.dropBannedFromWaitlist(date)
+		if c.Decision == holdfast.BannedAndCancelled {
+			m.startOrderSweep(date, holdfast.NotificationBanned, m.nextOrderSlot())
+		}
+	}
+	for _, b := range m.state.ballotsOfShow(e) {
+		m.endBannedOffers(b)
+	}
+	for _, date := range m.state.showOf(e) {
+		m.markOffersDue(date) // for entries whose ban has ended
+	}
+	return holdfast.OK
+}
+
+func (m *Machine) dropDecision(e *event, g holdfast.Group) {
+	for _, date := range m.state.showOf(e) {
+		if at, found := date.life.searchDecision(g); found {
+			date.life.Decisions = slices.Concat(date.life.Decisions[:at], date.life.Decisions[at+1:])
+		}
+	}
+}
+
+// eraseDecisionsOn deletes the decisions that name one person, whose data is being erased.
+func (m *Machine) eraseDecisionsOn(e *event, traits *holdfast.Traits) {
+	for _, kind := range [...]holdfast.TraitKind{holdfast.Mailbox, holdfast.Card, holdfast.Name} {
+		m.dropDecision(e, holdfast.Group{Kind: kind, Trait: traits[kind]})
+	}
+}
+
+func (m *Machine) dropBannedFromWaitlist(e *event) {
+	before := len(e.waitlist)
+	m.dropFromWaitlist(e, func(r *waitlistEntry) bool { return m.isBanned(e, r.Traits.all()) })
+	if len(e.waitlist) < before {
+		m.markQueueChanged(e)
+	}
+}
+
+// endBannedOffers releases the seats that are held for banned entries of a ballot.
+func (m *Machine) endBannedOffers(b *ballot) {
+	host := m.event(b.host)
+	offersLeft := b.offers
+	for index := uint32(0); !b.ended && offersLeft > 0 && index < b.next.draw; index++ {
+		entry := b.entries.At(*b.order.At(index))
+		if !entry.hasOffer() {
+			continue
+		}
+		offersLeft--
+		if hold := m.unpaidOfferOf(entry); hold != 0 && m.isBanned(host, entry.Traits.all()) {
+			m.endHold(hold, holdfast.HoldReleased)
+		}
+	}
+}
+
+// ticketsToCancel returns the tickets that an order loses if its group is cancelled. Those that have entered stay.
+func (s *state) ticketsToCancel(o *orderRecord) ticketSet {
+	used, _ := s.usedTickets(o)
+	if o.State == holdfast.OrderCancelled {
+		return 0
+	}
+	return s.ownTickets(o) &^ used
+}
+
+// cancelIfBanned refunds an order of a cancelled group in full, returns its seats, and tells its buyer. It reports whether it did.
+func (m *Machine) cancelIfBanned(e *event, order uint32) bool {
+	o := m.state.orders.At(order)
+	tickets := m.state.ticketsToCancel(o)
+	if tickets == 0 || m.state.strictestBan(e, m.state.traitsOf(o)).Decision != holdfast.BannedAndCancelled {
+		return false
+	}
+	m.refundInFull(order, tickets, true)
+	m.record(order, changeBanned.of(tickets, 0))
+	return true
+}

@@ -1,0 +1,197 @@
+package fsm
+
+import (
+	"cmp"
+	"maps"
+	"math/bits"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+)
+
+// This file groups the orders and entries of a show by their traits, so that staff can find a tout among them.
+
+const (
+	// usualTickets is what most people buy.
+	usualTickets = 2
+
+	// An undecided group is suspicious from this score on, if it also has one in suspiciousShare of the tickets or the entries.
+	suspiciousScore = 20
+	suspiciousShare = 50
+)
+
+// A reviewItem is an order, an entry or a voided payment, or the entries that a network has in a waiting room.
+type reviewItem struct {
+	traits holdfast.Traits
+	id     holdfast.HoldID // of an order or a ballot's entry
+	date   *event
+	order  *orderRecord
+
+	tickets, entries, refusals int
+	isNewPerson                bool // no earlier order has its card, or its mailbox if it has no card
+}
+
+// eachReviewItem calls visit for the orders of all dates of a show, and then for the other items.
+func (s *state) eachReviewItem(e *event, visit func(*reviewItem)) {
+	var item reviewItem
+	people := map[holdfast.Trait]bool{}
+	for _, date := range s.showOf(e) {
+		for _, o := range s.ordersOf(date) {
+			h := s.holds.At(o.Hold)
+			item = reviewItem{traits: *s.traitsOf(o), id: h.ID, date: date, order: o, tickets: int(date.ticketCount(h))}
+			if item.traits == noTraits {
+				continue
+			}
+			if item.tickets > 0 {
+				person := cmp.Or(item.traits[holdfast.Card], item.traits[holdfast.Mailbox])
+				item.isNewPerson = !people[person]
+				people[person] = true
+			}
+			visit(&item)
+		}
+	}
+	for _, date := range s.showOf(e) {
+		for _, p := range s.paymentsOf(date) {
+			if p.Refusal != 0 {
+				item = reviewItem{traits: p.Traits, refusals: 1}
+				visit(&item)
+			}
+		}
+		for index := uint32(0); date.queue != nil && index < date.queue.networks.count(); index++ {
+			network := date.queue.networks.records.At(index)
+			item = reviewItem{entries: int(network.Entries)}
+			item.traits[holdfast.Network] = network.ID
+			visit(&item)
+		}
+		for _, b := range date.ballots {
+			for _, entry := range b.entries.All() {
+				item = reviewItem{traits: *entry.Traits.all(), id: entry.ID, date: date, entries: 1}
+				visit(&item)
+			}
+		}
+	}
+}
+
+func answerReview(sv *StateView, c *query.Call, q query.ReviewRequest) (holdfast.Review, error) {
+	s := &sv.state
+	e := sv.event(c.Event)
+	review := holdfast.Review{Currency: e.spec.Currency}
+	groups := map[holdfast.Group]*holdfast.ReviewedGroup{q.Group: {Group: q.Group}}
+	if q.Group.Trait.IsZero() {
+		groups = s.groupsToReview(e)
+	}
+	s.eachReviewItem(e, func(item *reviewItem) {
+		review.Orders += min(item.tickets, 1)
+		review.Tickets += item.tickets
+		review.Entries += item.entries
+		for kind, trait := range item.traits {
+			if g := groups[holdfast.Group{Kind: holdfast.TraitKind(kind), Trait: trait}]; g != nil {
+				item.addTo(g)
+			}
+		}
+	})
+
+	var undecided, decided []holdfast.ReviewedGroup
+	for g := range maps.Values(groups) {
+		s.judge(e, g, &review)
+		if g.Decision != holdfast.Undecided || g.Group == q.Group {
+			decided = append(decided, *g)
+		} else if g.Score > 0 {
+			undecided = append(undecided, *g)
+		}
+	}
+	byScore := func(a, b holdfast.ReviewedGroup) int { return cmp.Or(b.Score-a.Score, a.Group.Compare(b.Group)) }
+	slices.SortFunc(undecided, byScore)
+	slices.SortFunc(decided, byScore)
+	review.Groups = slices.Concat(undecided[:min(len(undecided), holdfast.ReviewGroupsMax)], decided)
+	if !q.Group.Trait.IsZero() {
+		s.addMembers(e, &review)
+	}
+	return review, nil
+}
+
+// groupsToReview returns the groups that are decided or have several members. Most traits occur once, so it counts them first.
+func (s *state) groupsToReview(e *event) map[holdfast.Group]*holdfast.ReviewedGroup {
+	groups := map[holdfast.Group]*holdfast.ReviewedGroup{}
+	var seen [holdfast.TraitKindCount]map[holdfast.Trait]struct{}
+	for kind := range seen {
+		seen[kind] = map[holdfast.Trait]struct{}{}
+	}
+	s.eachReviewItem(e, func(item *reviewItem) {
+		for kind, trait := range item.traits {
+			g := holdfast.Group{Kind: holdfast.TraitKind(kind), Trait: trait}
+			// A ballot has one entry for each mailbox.
+			if trait.IsZero() || g.Kind == holdfast.Mailbox && item.entries > 0 {
+				continue
+			}
+			if _, isRepeated := seen[kind][trait]; (isRepeated || item.entries > 1) && groups[g] == nil {
+				groups[g] = &holdfast.ReviewedGroup{Group: g}
+			}
+			seen[kind][trait] = struct{}{}
+		}
+	})
+	for _, date := range s.showOf(e) {
+		for _, d := range date.life.Decisions {
+			groups[d.Group] = &holdfast.ReviewedGroup{Group: d.Group}
+		}
+	}
+	return groups
+}
+
+func (item *reviewItem) addTo(g *holdfast.ReviewedGroup) {
+	g.Orders += min(item.tickets, 1)
+	g.Tickets += item.tickets
+	g.Entries += item.entries
+	g.Refusals += item.refusals
+	if item.isNewPerson {
+		g.People++
+	}
+	if g.Example.IsZero() {
+		g.Example = item.id
+	}
+}
+
+// judge completes a group whose members are counted.
+func (s *state) judge(e *event, g *holdfast.ReviewedGroup, all *holdfast.Review) {
+	d := s.findDecision(e, g.Group)
+	g.Decision = d.Decision
+	g.DecidedAt = holdfast.WallTime(d.AtMs)
+	g.People = max(g.People, min(g.Orders, 1))
+	g.Score = max(g.Entries-1, g.Orders-1, 0) + g.Refusals + max(g.Tickets-usualTickets*g.People, 0)
+	isLarge := g.Orders > 0 && g.Tickets*suspiciousShare >= all.Tickets || g.Entries > 0 && g.Entries*suspiciousShare >= all.Entries
+	g.Suspicious = d.Decision == holdfast.Undecided && g.Score >= suspiciousScore && isLarge
+}
+
+// addMembers lists the members of a review's only group, and computes what its cancellation would do.
+func (s *state) addMembers(e *event, review *holdfast.Review) {
+	g := &review.Groups[0]
+	toRefund := map[holdfast.OrderID]ticketSet{} // by the order that has paid, which may be of another date
+	s.eachReviewItem(e, func(item *reviewItem) {
+		if item.id.IsZero() || !item.traits.IsIn(g.Group) {
+			return
+		}
+		member := holdfast.GroupMember{ID: item.id, Event: item.date.ref(), Tickets: item.tickets, Traits: item.traits,
+			Allowed: s.isExempt(e, &item.traits)}
+		if o := item.order; o != nil {
+			member.Code = o.Code
+			// A decision about a mailbox replaces its exemption.
+			if tickets := s.ticketsToCancel(o); tickets != 0 && (!member.Allowed || g.Kind == holdfast.Mailbox) {
+				g.CancelOrders++
+				g.CancelTickets += bits.OnesCount64(uint64(tickets))
+				payer, paid := s.paidIn(o, tickets)
+				toRefund[payer] |= paid
+			}
+		}
+		if len(review.Members) < holdfast.ReviewMembersMax {
+			review.Members = append(review.Members, member)
+		}
+	})
+	for _, date := range s.showOf(e) {
+		for slot, o := range s.ordersOf(date) {
+			if tickets := toRefund[s.holds.At(o.Hold).ID.Order()]; tickets != 0 {
+				g.RefundMinor += s.planRefund(slot, tickets, 0, false).owed
+			}
+		}
+	}
+}

@@ -1,0 +1,77 @@
+package dashboard
+
+import (
+	"net/http"
+	"net/url"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file has the pages on which staff find touts, and undo their purchases.
+
+func (d *Dashboard) reviewPage(req *request) error {
+	review, err := organizer.GetReview.Call(req.Context(), req.caller(), req.eventRef())
+	if err != nil {
+		return err
+	}
+	return req.render("review", review)
+}
+
+type groupPage struct {
+	settingsForm
+	organizer.GroupDetails
+	Preview *organizer.Announcement // of a cancellation; nil before its first step
+}
+
+// groupPage shows a group, and takes a decision. A cancellation has two steps: its form leads to a preview, which posts the
+// same words again with a key.
+func (d *Dashboard) groupPage(req *request) (err error) {
+	page := &groupPage{}
+	page.Inputs = []*settingsInput{{Name: "appeal", Label: "How buyers can appeal", Control: "letter",
+		Hint: "It goes into their email. Give an address and a deadline."}}
+	if contact := req.Event.Spec.Details.Contact.Mail; contact != "" {
+		page.fill(url.Values{"appeal": {"Write to " + contact + " within 7 days, with your order number."}})
+	}
+	ref := organizer.GroupRef{EventRef: req.eventRef(), Group: req.PathValue("group")}
+	if req.Method == http.MethodPost {
+		page.fill(req.PostForm)
+		done, err := page.submit(req, ref)
+		if err != nil {
+			page.explain(req, err)
+		} else if done != "" {
+			return req.redirectWithSuccess("/review", done)
+		}
+	}
+	if page.GroupDetails, err = organizer.GetGroup.Call(req.Context(), req.caller(), ref); err != nil {
+		return err
+	}
+	return req.renderStatus(page.status(), "group", page)
+}
+
+var decisionNotices = map[string]string{
+	holdfast.Undecided.String():          "The decision is taken back.",
+	holdfast.Allowed.String():            "The group is allowed.",
+	holdfast.Banned.String():             "The group is excluded from the sale.",
+	holdfast.BannedAndCancelled.String(): "The group is excluded. Its orders are being cancelled and refunded.",
+}
+
+// submit returns a notice if it has recorded a decision, and otherwise "".
+func (page *groupPage) submit(req *request, ref organizer.GroupRef) (string, error) {
+	in := organizer.GroupDecision{
+		EventAction: organizer.EventAction{Event: ref.Event, IdempotencyKey: req.formKey()},
+		Group:       ref.Group,
+		Decision:    req.PostFormValue("decision"),
+		Appeal:      req.PostFormValue("appeal"),
+		Confirm:     true,
+	}
+	if in.Decision != holdfast.BannedAndCancelled.String() || in.IdempotencyKey != "" {
+		return decisionNotices[in.Decision], call(req, organizer.DecideGroup, in)
+	}
+	preview, err := organizer.PreviewGroupCancellation.Call(req.Context(), req.caller(),
+		organizer.GroupCancellation{GroupRef: ref, Appeal: in.Appeal})
+	if err == nil {
+		page.Preview = &preview
+	}
+	return "", err
+}

@@ -1,0 +1,48 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+)
+
+// IsWorthReviewing reports whether an event expects more demand than it has tickets, and so touts.
+func IsWorthReviewing(s *eventspec.Spec) bool {
+	hasLimit := func(p eventspec.Phase) bool { return p.SeatsPerPerson > 0 }
+	return s.HasDraw() || s.HoldRules.SeatsPerBuyer > 0 || slices.ContainsFunc(s.Phases, hasLimit)
+}
+
+var traitWords = [holdfast.TraitKindCount]string{
+	holdfast.Mailbox: "one mailbox",
+	holdfast.Network: "one network",
+	holdfast.Domain:  "one email domain",
+	holdfast.Card:    "one card",
+	holdfast.Name:    "one name",
+}
+
+// Suspicion returns an alert about the first suspicious group of a review, or nil. It names no person.
+func Suspicion(review *holdfast.Review) []organizer.Alert {
+	at := slices.IndexFunc(review.Groups, func(g holdfast.ReviewedGroup) bool { return g.Suspicious })
+	if at < 0 {
+		return nil
+	}
+	g := &review.Groups[at]
+	var has []string
+	add := func(n, all int, noun string) {
+		if n > 0 {
+			has = append(has, fmt.Sprintf("%s of %s %s", locale.English.Count(int64(n)), locale.English.Count(int64(all)), noun))
+		}
+	}
+	add(g.Tickets, review.Tickets, "tickets")
+	add(g.Entries, review.Entries, "entries")
+	return []organizer.Alert{{
+		Title: "A tout may be at work",
+		Text:  fmt.Sprintf("Buyers with %s have %s. Review them, and allow or exclude them.", traitWords[g.Kind], strings.Join(has, " and ")),
+		Group: g.Group.String(),
+	}}
+}

@@ -1,0 +1,228 @@
+package refmodel
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+func standingSpec(capacity uint32) eventspec.Spec {
+	return eventspec.Spec{Name: "gala", Currency: "eur", Tiers: []eventspec.Tier{{Name: "std", PriceMinor: 1000}},
+		Sections:     []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: capacity}},
+		HoldRules:    eventspec.HoldRules{SeatsPerBuyer: 2},
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "north"}}
+}
+
+func personWith(mailbox, domain, card byte) holdfast.Traits {
+	return holdfast.Traits{holdfast.Mailbox: traitOf(holdfast.Mailbox, mailbox), holdfast.Domain: traitOf(holdfast.Domain, domain),
+		holdfast.Card: traitOf(holdfast.Card, card)}
+}
+
+func decide(kind holdfast.TraitKind, number byte, decision holdfast.Decision) *command.DecideGroup {
+	c := &command.DecideGroup{Kind: kind, Trait: traitOf(kind, number), Decision: decision}
+	if decision == holdfast.BannedAndCancelled {
+		c.Appeal = "Write to us."
+	}
+	return c
+}
+
+// directedLimits lets one person buy under several names, and staff ban them.
+func directedLimits(t *dice, reached reachedPairs) {
+	d := newDriver(t, fsm.Config{TablesMax: 3}, reached)
+	const ok = holdfast.OK
+	d.expect(t, ok, 1, &command.PutEvent{Spec: standingSpec(6)})
+	d.expect(t, ok, 1, &command.SetSale{State: holdfast.SaleOpen})
+	price := d.events[0].money(2000)
+	hold := func(buyer int) holdfast.HoldID {
+		places := []command.SeatSelection{{Kind: command.SelectGeneral, Count: 2}}
+		return d.expect(t, ok, 1, &command.Hold{Buyer: people[buyer], Selections: places})
+	}
+	begin := func(want holdfast.Outcome, id holdfast.HoldID, traits holdfast.Traits) {
+		t.Helper()
+		h := d.model.holds[id]
+		d.expect(t, want, 1, &command.BeginPayment{Buyer: h.buyer, Hold: id, Attempt: h.attempt + 1, Amount: price, Traits: traits})
+	}
+	sell := func(want holdfast.Outcome, id holdfast.HoldID, card byte) {
+		t.Helper()
+		attempt := d.model.holds[id].attempt
+		d.expect(t, want, 1, &command.Sell{Hold: id, SaleKind: holdfast.SoldByPayment, Attempt: attempt, Amount: price,
+			Payment: refOf(id, attempt), Mode: holdfast.ModeTest, Account: "north", Traits: personWith(0, 0, card)})
+	}
+
+	// Two payments of one mailbox are in progress at once. The later sale is refused, and its payment is voided.
+	first := hold(0)
+	second := hold(1)
+	begin(ok, first, personWith(1, 1, 0))
+	begin(ok, second, personWith(1, 1, 0))
+	sell(ok, first, 1)
+	sell(holdfast.MailboxOverLimit, second, 2)
+	must(t, "the refused payment", d.model.paymentByRef(refOf(second, 1)).state, holdfast.PaymentVoidPending)
+	begin(holdfast.MailboxOverLimit, second, personWith(1, 1, 0))
+	begin(holdfast.CardOverLimit, second, personWith(2, 1, 1))
+	begin(ok, second, personWith(2, 1, 0))
+	sell(holdfast.CardOverLimit, second, 1)
+	d.restore(t)
+
+	// A card whose capture fails does not make room for the first card.
+	begin(ok, second, personWith(2, 2, 0))
+	sell(ok, second, 2)
+	d.expect(t, ok, 1, &command.FailPayment{Hold: second, Attempt: 3})
+	begin(ok, second, holdfast.Traits{})
+	sell(holdfast.CardOverLimit, second, 1)
+	begin(ok, second, holdfast.Traits{})
+	sell(ok, second, 3)
+
+	// The ban of a domain reaches the card of its order, but not an allowed mailbox.
+	third := hold(2)
+	wait := &command.JoinWaitlist{WithoutEntry: true, Proof: command.Proof{Key: keyOf("p3")}, Count: 2, Tier: holdfast.AnyTier,
+		Offer: holdfast.NewOfferID(1, time.UnixMilli(transcriptStart), [6]byte{1}), Person: []byte("address"), Traits: personWith(4, 1, 0)}
+	d.expect(t, ok, 1, wait)
+	d.expect(t, ok, 1, decide(holdfast.Domain, 1, holdfast.BannedAndCancelled))
+	must(t, "the seats of the cancelled order", len(d.model.holds[first].units), 0)
+	must(t, "the seats of the other order", len(d.model.holds[second].units), 2)
+	must(t, "the offer to the banned group", d.model.holds[wait.Offer] == nil, true)
+	hold(4)
+	d.expect(t, holdfast.BuyerBanned, 1, withID(wait, holdfast.CommandID{}))
+	begin(holdfast.BuyerBanned, third, personWith(3, 1, 0))
+	begin(ok, third, personWith(3, 3, 0))
+	sell(holdfast.BuyerBanned, third, 1)
+	d.expect(t, ok, 1, decide(holdfast.Mailbox, 3, holdfast.Allowed))
+	begin(ok, third, personWith(3, 1, 0))
+	sell(ok, third, 4)
+	d.expect(t, ok, 1, decide(holdfast.Card, 4, holdfast.Allowed))
+	d.expect(t, holdfast.DecisionsFull, 1, decide(holdfast.Name, 1, holdfast.Banned))
+	d.restore(t)
+	d.expect(t, ok, 1, &command.ErasePerson{Hold: third})
+	must(t, "the decisions after an erasure", len(d.events[0].decisions), 1)
+	d.expect(t, ok, 1, decide(holdfast.Name, 1, holdfast.Banned))
+}
+
+// directedNetworks floods a waiting room from one network, before its draw and after it.
+func directedNetworks(t *dice, reached reachedPairs) {
+	d := newDriver(t, fsm.Config{}, reached)
+	const ok = holdfast.OK
+	spec := standingSpec(40)
+	spec.Queue = eventspec.QueueRules{Enabled: true, IdleMs: 8000, CallMs: 1000}
+	d.expect(t, ok, 1, &command.PutEvent{Spec: spec})
+	d.expect(t, ok, 1, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
+	d.expect(t, ok, 1, &command.SetSale{State: holdfast.SaleOpen})
+	e := d.events[0]
+	join := func(count int, network byte) (proofs []command.Proof) {
+		c := &command.JoinBatch{Count: uint16(count)}
+		var keys []holdfast.QueueKey
+		for i := range count {
+			keys = append(keys, keyOf(fmt.Sprint("visitor ", int(e.queue.issued)+i)))
+			c.Networks = append(c.Networks, traitOf(holdfast.Network, network))
+		}
+		c.Root = draw.Root(leavesOf(1, keys))
+		d.model.keysByRoot[c.Root] = keys
+		d.expect(t, ok, 1, c)
+		for i := range count {
+			proofs = append(proofs, d.model.proofOf(e, e.queue.joinBatches[len(e.queue.joinBatches)-1], i))
+		}
+		return proofs
+	}
+	advance := func() { d.expect(t, ok, 1, &command.AdvanceQueue{Count: 100}) }
+
+	fans := join(2, 2)
+	banned := join(1, 3)
+	flood := join(20, 1)
+	d.expect(t, ok, 1, decide(holdfast.Network, 3, holdfast.Banned))
+	d.expect(t, ok, 1, &command.Draw{})
+	must(t, "the deferred entries", e.queue.deferred, 20)
+	late := join(1, 4)
+	advance()
+	must(t, "the calls before those in front have chosen", e.queue.calledUpTo, 3)
+	for _, p := range fans {
+		d.expect(t, ok, 1, &command.StartSession{Proof: p})
+	}
+	d.restore(t)
+
+	// The fans only idle, so the queue loses its patience with them.
+	for steps := 0; e.queue.calledUpTo == 3; steps++ {
+		must(t, "the queue goes on before the sessions expire", steps < 12, true)
+		d.do(t, 500_000, 1, func() command.Command { return &command.AdvanceQueue{Header: d.header(1), Count: 100} })
+	}
+	must(t, "the idle sessions", d.model.browsing(e), 2)
+	must(t, "the calls", e.queue.calledUpTo, 24)
+	deferred := 0
+	for _, p := range flood {
+		d.send(t, &command.StartSession{Header: d.header(1), Proof: p})
+		if e.queue.visitors[p.Key.Buyer()].state == holdfast.EntryRequeued {
+			deferred++
+		}
+	}
+	must(t, "the flood's visitors who give way", deferred, 19)
+	d.expect(t, holdfast.BuyerBanned, 1, &command.StartSession{Proof: banned[0]})
+	d.expect(t, ok, 1, &command.StartSession{Proof: late[0]})
+	advance()
+	d.expect(t, ok, 1, &command.StartSession{Proof: flood[2]}) // nobody is deferred twice
+	d.restore(t)
+}
+
+// directedBallotWithTout enters a ballot from one network and one domain, which staff ban before the draw and after it.
+func directedBallotWithTout(t *dice, reached reachedPairs) {
+	d := newDriver(t, fsm.Config{}, reached)
+	const ok = holdfast.OK
+	in := func(ms int64) eventspec.LocalTime { return eventspec.LocalTime{UnixMs: transcriptStart + ms} }
+	spec := standingSpec(10)
+	spec.Phases = []eventspec.Phase{{Name: "early", Opens: in(-1000)},
+		{Name: "ballot", Opens: in(1000), Ballot: eventspec.BallotRules{Closes: in(2000)}}}
+	d.expect(t, ok, 1, &command.PutEvent{Spec: spec})
+	e := d.events[0]
+	early := d.expect(t, ok, 1, &command.Hold{Buyer: people[0], Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 2}}})
+	d.expect(t, ok, 1, &command.BeginPayment{Buyer: people[0], Hold: early, Attempt: 1, Amount: e.money(2000), Traits: personWith(99, 0, 0)})
+	d.expect(t, ok, 1, &command.Sell{Hold: early, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: e.money(2000),
+		Payment: "pi_1", Mode: holdfast.ModeTest, Account: "north"})
+	t.wallMs = in(1500).UnixMs
+	enter := func(want holdfast.Outcome, number, mailbox, network, domain byte) {
+		t.Helper()
+		traits := personWith(mailbox, domain, 0)
+		traits[holdfast.Network] = traitOf(holdfast.Network, network)
+		d.expect(t, want, 1, &command.EnterBallot{Buyer: holdfast.BuyerID{number}, Wish: holdfast.BallotWish{Count: 2}, Traits: traits,
+			Person: []byte("address"), Entry: holdfast.NewBallotEntryID(1, time.UnixMilli(transcriptStart), [6]byte{number})})
+	}
+	enter(ok, 1, 1, 2, 0)
+	enter(ok, 2, 2, 3, 0)
+	enter(ok, 3, 3, 4, 2)
+	enter(holdfast.MailboxHasEntry, 4, 1, 2, 0)
+	enter(holdfast.MailboxOverLimit, 4, 99, 2, 0)
+	for i := byte(10); i < 40; i++ {
+		enter(ok, i, i, 1, 1)
+	}
+	d.expect(t, ok, 1, decide(holdfast.Domain, 2, holdfast.Banned))
+	enter(holdfast.BuyerBanned, 4, 4, 2, 2)
+	d.restore(t)
+
+	t.wallMs = in(2500).UnixMs
+	d.idle(t, 1)
+	d.restore(t)
+	d.expect(t, ok, 1, &command.SetSale{State: holdfast.SalePaused})
+	d.expect(t, ok, 1, &command.DrawBallot{Secret: holdfast.QueueSecret{1}})
+	d.idle(t, 1)
+	d.expect(t, ok, 1, &command.SetSale{State: holdfast.SaleOpen})
+	b := e.ballots[0]
+	fan := b.entryOf(holdfast.BuyerID{1})
+	must(t, "both fans win", fan.won && b.entryOf(holdfast.BuyerID{2}).won, true)
+	must(t, "the banned entry", b.entryOf(holdfast.BuyerID{3}).banned, true)
+	offer := fan.id.BallotOffer(1)
+	d.expect(t, holdfast.HoldNotYours, 1, &command.ClaimOffer{Hold: offer, Buyer: people[5]})
+	d.expect(t, holdfast.HoldNotYours, 1, &command.ClaimOffer{Hold: offer, Buyer: people[5], Entrant: holdfast.BuyerID{2}})
+	d.expect(t, ok, 1, &command.ClaimOffer{Hold: offer, Buyer: people[5], Entrant: fan.buyer})
+
+	d.expect(t, ok, 1, decide(holdfast.Domain, 1, holdfast.Banned))
+	d.expect(t, ok, 1, &command.RemindWinners{})
+	d.do(t, 100_000, 1, func() command.Command { return &command.RemindWinners{Header: d.header(1)} })
+	isReminder := func(x *modelEffect) bool { return x.reason == holdfast.NotificationBallotReminder }
+	must(t, "the reminders", len(filter(e.effects, isReminder)), 2)
+	must(t, "the holds and orders after the ban", len(d.model.holdsIn(e)), 3)
+	d.restore(t)
+	for range 30 { // the record is checked only now and then
+		d.idle(t, 1)
+	}
+}

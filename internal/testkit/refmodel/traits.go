@@ -1,0 +1,244 @@
+package refmodel
+
+import (
+	"maps"
+	"math/bits"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file has the limit per person by mailbox and card, the bans, and the weights of networks: see docs/concepts/bots.md.
+
+// visitorTraits drops the traits that only a checkout knows.
+func visitorTraits(traits holdfast.Traits) holdfast.Traits {
+	traits[holdfast.Card] = holdfast.Trait{}
+	traits[holdfast.Name] = holdfast.Trait{}
+	return traits
+}
+
+func (m *model) ordersInShow(e *modelEvent) (all []*modelHold) {
+	for _, date := range m.datesOf(e) {
+		all = append(all, date.orders...)
+	}
+	return all
+}
+
+// shares reports whether two people have the same known trait of a kind.
+func shares(a, b holdfast.Traits, kind holdfast.TraitKind) bool {
+	return !a[kind].IsZero() && a[kind] == b[kind]
+}
+
+// decisionsOn returns the show's decisions about the groups of a person. One with an allowed mailbox has none.
+func (m *model) decisionsOn(e *modelEvent, traits holdfast.Traits) (all []holdfast.Decision) {
+	for _, date := range m.datesOf(e) {
+		for group, decision := range date.decisions {
+			if traits.IsIn(group) {
+				all = append(all, decision)
+			}
+		}
+	}
+	if m.isAllowed(e, traits) {
+		return nil
+	}
+	return all
+}
+
+func (m *model) isAllowed(e *modelEvent, traits holdfast.Traits) bool {
+	return slices.ContainsFunc(m.datesOf(e), func(date *modelEvent) bool {
+		return date.decisions[holdfast.Group{Kind: holdfast.Mailbox, Trait: traits[holdfast.Mailbox]}] == holdfast.Allowed
+	})
+}
+
+func (m *model) isBanned(e *modelEvent, traits holdfast.Traits) bool {
+	decisions := m.decisionsOn(e, traits)
+	for _, h := range m.ordersInShow(e) {
+		if shares(traits, h.order.traits, holdfast.Mailbox) || shares(traits, h.order.traits, holdfast.Card) {
+			decisions = append(decisions, m.decisionsOn(e, h.order.traits)...)
+		}
+	}
+	return !m.isAllowed(e, traits) && slices.ContainsFunc(decisions, holdfast.Decision.Bans)
+}
+
+// checkPerson returns OK if a person may have this many tickets beside their orders other than own, which may be nil.
+func (m *model) checkPerson(e *modelEvent, traits holdfast.Traits, tickets int, own *modelHold) holdfast.Outcome {
+	exceeds := func(kind holdfast.TraitKind) bool {
+		has := 0
+		for _, h := range without(m.ordersInShow(e), own) {
+			if shares(traits, h.order.traits, kind) {
+				has += len(h.event.withoutExtras(h.units))
+			}
+		}
+		limit := int(e.rules().SeatsPerBuyer)
+		return limit > 0 && has > 0 && tickets > 0 && has+tickets > limit
+	}
+	switch {
+	case traits == holdfast.Traits{}:
+	case m.isBanned(e, traits):
+		return holdfast.BuyerBanned
+	case exceeds(holdfast.Mailbox):
+		return holdfast.MailboxOverLimit
+	case exceeds(holdfast.Card):
+		return holdfast.CardOverLimit
+	}
+	return holdfast.OK
+}
+
+func (m *model) checkPersonOf(h *modelHold, traits holdfast.Traits) holdfast.Outcome {
+	return m.checkPerson(h.event, traits, len(h.event.withoutExtras(h.units)), h)
+}
+
+// buyersTraits replaces the traits from a checkout with those that a ballot's winner has entered with.
+func (h *modelHold) buyersTraits(traits holdfast.Traits) holdfast.Traits {
+	if x := h.event.entrantOffered(h.id); x != nil {
+		for kind, trait := range x.traits {
+			if !trait.IsZero() {
+				traits[kind] = trait
+			}
+		}
+	}
+	return traits
+}
+
+// traitsAtSale returns the traits that the order gets. p may be nil.
+func (h *modelHold) traitsAtSale(p *modelPayment, c *command.Sell) (traits holdfast.Traits) {
+	switch {
+	case c.SaleKind.ByStaff():
+		return traits
+	case h.order != nil:
+		traits = h.order.traits
+	case p != nil:
+		traits = p.traits
+	default:
+		return h.buyersTraits(c.Traits)
+	}
+	if c.SaleKind == holdfast.SoldByPayment {
+		traits[holdfast.Card] = c.Traits[holdfast.Card]
+	}
+	return traits
+}
+
+func (m *model) decideGroup(e *modelEvent, c *command.DecideGroup) holdfast.Outcome {
+	if c.Decision != holdfast.Undecided && e.decisions[c.Group()] == 0 && len(e.decisions) >= m.limits.decisions {
+		return holdfast.DecisionsFull
+	}
+	dates := append([]*modelEvent{e}, e.otherDates()...)
+	for _, date := range dates {
+		delete(date.decisions, c.Group())
+	}
+	if c.Decision != holdfast.Undecided {
+		e.decisions[c.Group()] = c.Decision
+	}
+	for _, date := range dates {
+		for _, w := range filter(date.waitlist, func(w *modelWaiter) bool { return m.isBanned(e, w.traits) }) {
+			m.removeFromWaitlist(date, w.buyer)
+		}
+		if c.Decision == holdfast.BannedAndCancelled && len(date.orders) > 0 {
+			date.toTell[holdfast.NotificationBanned] = len(date.orders)
+		}
+	}
+	for _, b := range e.ballotsOfShow() {
+		for _, x := range b.drawn {
+			if h := m.unpaidOffer(x); h != nil && !b.ended && m.isBanned(e, x.traits) {
+				m.endHold(h, holdfast.HoldReleased)
+			}
+		}
+	}
+	for _, date := range dates {
+		date.mayHaveOffers()
+	}
+	return holdfast.OK
+}
+
+// cancelBannedOrders refunds the unused tickets of cancelled groups, and puts their seats on sale.
+func (m *model) cancelBannedOrders(e *modelEvent) {
+	for _, h := range e.orders[:e.toTell[holdfast.NotificationBanned]] {
+		tickets := filter(h.order.ownTickets(), func(t *modelTicket) bool { return t.Door == "" })
+		isCancelled := slices.Contains(m.decisionsOn(e, h.order.traits), holdfast.BannedAndCancelled)
+		if !isCancelled || len(tickets) == 0 || h.order.state == holdfast.OrderCancelled {
+			continue
+		}
+		m.refundForOrganizer(h, tickets)
+		m.returnSeats(h, tickets)
+		m.afterRefund(h.payer())
+		m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationBanned, tickets: numbersOf(tickets)})
+	}
+}
+
+// eraseTraits erases the traits of a person, and the decisions that name them.
+func (m *model) eraseTraits(e *modelEvent, traits *holdfast.Traits) {
+	for _, date := range m.datesOf(e) {
+		maps.DeleteFunc(date.decisions, func(g holdfast.Group, _ holdfast.Decision) bool {
+			return traits.IsIn(g) && g.Kind != holdfast.Network && g.Kind != holdfast.Domain
+		})
+	}
+	*traits = holdfast.Traits{}
+}
+
+// weightOf returns how many entries of a network count in full. entries has those of every network.
+func weightOf(entries map[holdfast.Trait]uint32, network holdfast.Trait) uint32 {
+	return draw.NetworkWeight(entries[network], uint32(len(entries)))
+}
+
+// entriesByNetwork counts the queue's entries.
+func (q *modelQueue) entriesByNetwork() map[holdfast.Trait]uint32 {
+	entries := map[holdfast.Trait]uint32{}
+	for _, network := range without(q.networks, holdfast.Trait{}) {
+		entries[network]++
+	}
+	return entries
+}
+
+// weighQueue fixes the weights of the draw.
+func (m *model) weighQueue(e *modelEvent) {
+	q := e.queue
+	entries := q.entriesByNetwork()
+	for _, network := range slices.SortedFunc(maps.Keys(entries), holdfast.Trait.Compare) {
+		isBanned := m.isBanned(e, holdfast.Traits{holdfast.Network: network})
+		weight := weightOf(entries, network)
+		if e.queueSpec().Unweighted {
+			weight = entries[network]
+		}
+		if isBanned {
+			weight = 0
+		}
+		if weight < entries[network] {
+			q.weights.Networks = uint32(len(entries))
+			q.weights.Crowded = append(q.weights.Crowded, draw.CrowdedNetwork{ID: network, Entries: entries[network], Banned: isBanned})
+			q.deferred += entries[network] - weight
+		}
+	}
+}
+
+// givesWay reports whether an entry that is called for the first time goes to the back instead.
+func (e *modelEvent) givesWay(position holdfast.QueuePosition, network holdfast.Trait) bool {
+	q := e.queue
+	entries := q.entriesByNetwork()
+	behind := q.networks[min(max(int(position)+1, int(q.cohortSize)), len(q.networks)):]
+	othersWait := slices.ContainsFunc(behind, func(other holdfast.Trait) bool { return !other.IsZero() && other != network })
+	hasHadItsShare := entries[network] > 0 && q.turns[network] >= weightOf(entries, network)
+	return !e.queueSpec().Unweighted && uint32(position) >= q.cohortSize-q.deferred && othersWait && hasHadItsShare
+}
+
+// findCrowds notes the networks of a closing ballot that have more entries than weight.
+func (b *modelBallot) findCrowds() {
+	entries := map[holdfast.Trait]uint32{}
+	for _, x := range b.entries() {
+		entries[x.traits[holdfast.Network]]++
+	}
+	delete(entries, holdfast.Trait{})
+	b.networks = uint32(len(entries))
+	b.crowded = map[holdfast.Trait]bool{}
+	for network := range entries {
+		b.crowded[network] = !b.sealedDates[0].spec.Queue.Unweighted && weightOf(entries, network) < entries[network]
+	}
+}
+
+// isDeferred reports whether an entry with a random number comes after those that are not deferred.
+func (b *modelBallot) isDeferred(x *modelEntrant, random uint64) bool {
+	entries := len(filter(b.entries(), func(other *modelEntrant) bool { return other.crowd == x.crowd }))
+	rank, _ := bits.Mul64(random, uint64(entries))
+	return !x.crowd.IsZero() && uint32(rank) >= draw.NetworkWeight(uint32(entries), b.networks)
+}
