@@ -247,6 +247,16 @@ func TestTwoMachinesRehearseBesideARealSale(t *testing.T) {
 	}
 }
 
+func TestARehearsalWithAScriptIsAudited(t *testing.T) {
+	s := newRehearsedSite(t, 100, nil)
+	_, report := s.start("--visitors 100 --arrival-seconds 3 --sale-seconds 10 --attacker one-card")
+	r := report()
+	isAboutScript := func(f organizer.RehearsalFinding) bool { return f.Cause == "script" }
+	if got := r.Crowd.Attack; !r.Clean || got == nil || got.Entries == 0 || !slices.ContainsFunc(r.Findings, isAboutScript) {
+		t.Errorf("%+v, with the attack %+v", r, got)
+	}
+}
+
 func needsNginx(t *testing.T) *proxytest.Proxy {
 	if !strings.Contains(*proxies, "nginx") {
 		t.Skip("needs -proxies nginx, and strace: see .ci/soak")

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -181,7 +182,7 @@ func (r *botsRun) sell(ctx context.Context, attacker bots.Attacker, entryTime ti
 	if r.result.Attacker == campus {
 		r.groups = append(r.groups, bots.NewFans(r.sale, 1+r.fans, r.fans/2, true))
 	}
-	r.script = bots.NewScript(r.sale, attacker, attacker.Entries)
+	r.script = bots.NewScript(r.sale, attacker, attacker.Entries, math.MaxInt)
 	r.result.LimitMax = attacker.Cards * int(r.event.Spec.HoldRules.SeatsPerBuyer)
 
 	playing, stop := context.WithCancel(ctx)

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -61,6 +62,7 @@ type Script struct {
 	sale     *Sale
 	attacker Attacker
 	entries  int
+	renewals atomic.Int64 // how many more identities may replace one that is used up
 
 	mu         sync.Mutex
 	results    organizer.AttackResults
@@ -71,18 +73,24 @@ type Script struct {
 	disguised  bool
 }
 
-// NewScript returns a script that keeps this many entries in the sale.
-func NewScript(sale *Sale, attacker Attacker, entries int) *Script {
-	return &Script{sale: sale, attacker: attacker, entries: entries, refusals: make([]int, attacker.Cards)}
+// NewScript returns a script that makes this many entries. In a waiting room it replaces those that are used up, at most
+// renewals times.
+func NewScript(sale *Sale, attacker Attacker, entries, renewals int) *Script {
+	s := &Script{sale: sale, attacker: attacker, entries: entries, refusals: make([]int, attacker.Cards)}
+	s.renewals.Store(int64(renewals))
+	return s
 }
 
-// Run attacks until ctx ends. In a waiting room, a new identity takes the place of each that is used up.
+// Run attacks until ctx ends, or all identities are used up.
 func (s *Script) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	for i := 0; i < s.entries && timing.Sleep(ctx, joinInterval); i++ {
 		running.Go(func() {
-			for again := true; again; again = s.sale.Spec.Queue.Enabled && timing.Sleep(ctx, s.sale.scale(retryPause)) {
+			for {
 				s.newIdentity(scriptNetworks + i%s.attacker.Networks).run(ctx)
+				if !s.sale.Spec.Queue.Enabled || s.renewals.Add(-1) < 0 || !timing.Sleep(ctx, s.sale.scale(retryPause)) {
+					return
+				}
 			}
 		})
 	}

@@ -72,7 +72,8 @@ func (p *player) startScript(ctx context.Context) (stop func() *organizer.Attack
 		return func() *organizer.AttackResults { return nil }
 	}
 	sale := &bots.Sale{Frontends: p.cfg.Frontends, Provider: p.cfg.Provider, HTTP: p.http, Spec: &p.event.Spec, Speed: scriptSpeed}
-	script := bots.NewScript(sale, attacker, min(p.brief.Plan.Visitors, attacker.Entries))
+	// The site ends a rehearsal that has more than twice the agreed visitors.
+	script := bots.NewScript(sale, attacker, min(p.brief.Plan.Visitors/2, attacker.Entries), p.brief.Plan.Visitors/4)
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() { sale.Watch(ctx) })
