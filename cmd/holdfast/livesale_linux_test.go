@@ -33,7 +33,7 @@ import (
 // Values that must not appear in metrics, traces or logs.
 const (
 	liveName    = "Zofia Quillfeather"
-	liveMail    = "quillfeather@example.org"
+	liveMail    = "quillfeather%d@example.org" // each buyer has a mailbox
 	liveKey     = "sk_test_00112233445566778899aabb"
 	liveWebhook = "whsec_00112233445566778899aabb"
 	liveSecret  = "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
@@ -237,7 +237,7 @@ func (s *liveSale) buy(ctx context.Context, event string, n int, web *http.Clien
 	}
 	v.SwitchFrontend()
 	_, err = v.PayHold(ctx, h.ID, visitor.Purchase{
-		Buyer:    visitor.Buyer{Name: liveName, Mail: liveMail},
+		Buyer:    visitor.Buyer{Name: liveName, Mail: fmt.Sprintf(liveMail, n)},
 		Provider: s.bankURL,
 		AfterStep: func(step visitor.Step, _ time.Duration) {
 			if step == visitor.StepPay {

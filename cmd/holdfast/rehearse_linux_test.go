@@ -248,7 +248,7 @@ func TestTwoMachinesRehearseBesideARealSale(t *testing.T) {
 }
 
 func TestARehearsalWithAScriptIsAudited(t *testing.T) {
-	s := newRehearsedSite(t, 100, nil)
+	s := newRehearsedSite(t, 300, nil)
 	_, report := s.start("--visitors 100 --arrival-seconds 3 --sale-seconds 10 --attacker one-card")
 	r := report()
 	isAboutScript := func(f organizer.RehearsalFinding) bool { return f.Cause == "script" }

@@ -370,7 +370,7 @@ func buyOne(frontends []string) error {
 	}})
 	_, err = v.Buy(ctx, visitor.Purchase{
 		Seats: visitor.SeatSelection{General: &visitor.General{Count: 1}},
-		Buyer: visitor.NumberedBuyer(1),
+		Buyer: visitor.NumberedBuyer(int(time.Now().UnixMicro())), // a mailbox gets few free orders
 	})
 	return err
 }
