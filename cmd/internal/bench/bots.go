@@ -22,8 +22,10 @@ import (
 
 // These are the two kinds of sale, and the opponents that are no script.
 const (
-	saleQueue, saleBallot = "queue", "ballot"
-	noAttacker, campus    = "none", "campus"
+	saleQueue  = "queue"
+	saleBallot = "ballot"
+	noAttacker = "none"
+	campus     = "campus"
 )
 
 type botsFlags struct {

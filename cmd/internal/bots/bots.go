@@ -39,7 +39,7 @@ const watchInterval = 200 * time.Millisecond
 func (s *Sale) scale(d time.Duration) time.Duration { return d / time.Duration(s.Speed) }
 
 func (s *Sale) newVisitor(network int) *visitor.Visitor {
-	first := rand.N(len(s.Frontends))
+	first := rand.N(len(s.Frontends)) // a network reaches all frontends, and each has its own limits
 	return visitor.New(visitor.Config{
 		Frontends:     slices.Concat(s.Frontends[first:], s.Frontends[:first]),
 		Event:         s.Spec.Name,

@@ -21,9 +21,11 @@ const FanTickets = 2
 
 // Every abandonEvery-th fan leaves their seats to expire. The times are those of life.
 const (
-	abandonEvery         = 10
-	chooseMin, chooseMax = 20 * time.Second, 100 * time.Second
-	payMin, payMax       = 40 * time.Second, 140 * time.Second
+	abandonEvery = 10
+	chooseMin    = 20 * time.Second
+	chooseMax    = 100 * time.Second
+	payMin       = 40 * time.Second
+	payMax       = 140 * time.Second
 )
 
 // Fans are honest buyers. Each has one entry, one card, and a mailbox at a public provider. It is safe for concurrent use.
