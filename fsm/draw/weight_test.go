@@ -23,7 +23,10 @@ func TestWeightsAreThoseOfThePublishedRule(t *testing.T) {
 
 // A network's expected number of early positions is its weight, however many entries it has.
 func TestANetworkCannotBuyBetterOdds(t *testing.T) {
-	const fans, draws = 200, 40
+	const (
+		fans  = 200
+		draws = 40
+	)
 	script := holdfast.Trait{7}
 	for _, entries := range []uint32{100, 400, 1000, 5000} {
 		w := draw.Weights{Networks: fans + 1, Crowded: []draw.CrowdedNetwork{{ID: script, Entries: entries}}}
