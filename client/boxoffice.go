@@ -26,6 +26,10 @@ type StaffHoldRequest struct {
 	// PriceTypes names the price types of the tickets: first those of named seats, then those of the other selections.
 	// An empty or missing name means the event's first type.
 	PriceTypes []string
+	// Order, if set, makes a new hold that of a change of this order, which is of any date of the show. The hold replaces
+	// the tickets Replaces, whose price types are the default. Without any, it has only add-ons.
+	Order    holdfast.OrderID
+	Replaces []holdfast.TicketNumber
 }
 
 // StaffHold reserves seats like Hold, but past the waiting room, before and between the phases of the sale, after it has
@@ -35,20 +39,30 @@ func (c *Client) StaffHold(ctx context.Context, req StaffHoldRequest) (holdfast.
 	head := conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindFor[command.StaffHold](),
 		holdfast.BuyerOf(req.IdempotencyKey), req.Hold)
 	result, err := c.conn().SubmitNamed(ctx, "hold", req.Event, func(e *view.Event) (command.Command, error) {
-		s, err := resolve(e, req.Allocation, req.Selections)
-		cmd := &command.StaffHold{Header: head, Hold: req.Hold, Allocation: s.allocation, Selections: s.selections,
-			SpecVersion: s.specVersion, Types: make([]holdfast.PriceTypeIndex, len(req.PriceTypes))}
-		for i, selection := range cmd.Selections {
-			if selection.Kind == command.SelectSeats {
-				cmd.Selections[i].Count = uint8(len(selection.Seats))
-			}
-		}
-		for i, name := range req.PriceTypes {
-			if name != "" && err == nil {
-				cmd.Types[i], err = e.Spec.FindPriceType(name)
-			}
-		}
-		return cmd, err
+		return req.command(head, e)
 	})
 	return c.conn().HoldFromResult(ctx, &result, err, result.Hold.StaffBuyer(), holdfast.HoldHeld)
+}
+
+func (req *StaffHoldRequest) command(head command.Header, e *view.Event) (*command.StaffHold, error) {
+	s, err := resolve(e, req.Allocation, req.Selections)
+	cmd := &command.StaffHold{Header: head, Hold: req.Hold, Allocation: s.allocation, Selections: countSeats(s.selections),
+		SpecVersion: s.specVersion, Types: make([]holdfast.PriceTypeIndex, len(req.PriceTypes)),
+		Change: command.OrderChange{Order: req.Order, Tickets: req.Replaces}}
+	for i, name := range req.PriceTypes {
+		if name != "" && err == nil {
+			cmd.Types[i], err = e.Spec.FindPriceType(name)
+		}
+	}
+	return cmd, err
+}
+
+// countSeats gives each selection of named seats its count, and returns all.
+func countSeats(all []command.SeatSelection) []command.SeatSelection {
+	for i, selection := range all {
+		if selection.Kind == command.SelectSeats {
+			all[i].Count = uint8(len(selection.Seats))
+		}
+	}
+	return all
 }

@@ -82,7 +82,7 @@ type SellRequest struct {
 	Attempt          holdfast.Attempt
 	Amount           holdfast.Money
 	Payment          string // the provider's id of the payment, or an optional reference, such as an invoice's number
-	InvoiceOpen      bool   // with holdfast.SoldByInvoice: the buyer has yet to pay; see organizer.MarkInvoicePaid
+	InvoiceOpen      bool   // with holdfast.SoldByInvoice: the buyer has yet to pay; see organizer.RecordPayment
 	WithoutFees      bool   // for a sale by staff: leave out the event's fees
 	// Mode (test or live) and Account identify the account at the payment provider that received the money. A paid sale
 	// needs them if the event has payment settings (eventspec.PaymentRules).

@@ -54,13 +54,25 @@ func (s *state) indexOf(e *event, offloaded bool) *orderindex.Index {
 		for _, entry := range s.entriesOf(&details) {
 			s.indexEntry(x, e, o, &details.Quote, entry)
 		}
+		for p := range s.manualPayments.Backward(details.Payments) {
+			indexTakings(x, e, o.Kind, p.AtMs)
+		}
+		for r := range s.refunds.Backward(details.Refunds) {
+			if r.isPaidOut() {
+				indexTakings(x, e, o.Kind, r.PaidMs)
+			}
+		}
 		if offloaded {
 			x.AddCode(o.Code, e.id)
 			x.AddCode(candidateCode(s.holds.At(o.Hold).ID, 0), e.id) // for a search by id; nearly always the same code
 		}
 	}
-	for r := range s.manualRefundsIn(e) {
-		s.indexManualRefund(x, e, r)
+	for _, p := range s.paymentsOf(e) {
+		for r := range s.refunds.Backward(p.Refunds) {
+			if r.isPaidOut() && p.Order == 0 {
+				indexTakings(x, e, 0, r.PaidMs)
+			}
+		}
 	}
 	return x
 }
@@ -106,22 +118,18 @@ func (s *state) indexEntry(x *orderindex.Index, e *event, o *orderRecord, q *eve
 	}
 }
 
-// indexManualRefund leaves a sign that a cashier has paid out money, which may have been booked on an earlier day.
-func (s *state) indexManualRefund(x *orderindex.Index, e *event, r *manualRefund) {
-	by := holdfast.SoldForCash // for an order that was paid online; the sum is 0, and any sale by staff is a sign
-	if r.Order != 0 && s.orders.At(r.Order).Kind.ByStaff() {
-		by = s.orders.At(r.Order).Kind
+// indexTakings leaves a sign that a cashier has taken or paid out money for an order that was sold in the given way.
+func indexTakings(x *orderindex.Index, e *event, by holdfast.SaleKind, atMs int64) {
+	if !by.ByStaff() {
+		by = holdfast.SoldForCash // the sum is 0, and any sale by staff is a sign
 	}
-	x.AddSum(e.spec.Organization, &orderindex.Sum{AtMs: r.AtMs, Event: e.id, By: by})
+	x.AddSum(e.spec.Organization, &orderindex.Sum{AtMs: atMs, Event: e.id, By: by})
 }
 
 // addToSums adds a ledger entry to one sum for each of its tax rates. That of the tickets' rate gets the counts too,
 // starting from those of `first`.
 func (s *state) addToSums(x *orderindex.Index, e *event, o *orderRecord, q *eventspec.Quote, entry *entryRecord,
 	first orderindex.Sum) {
-	if o.Kind == holdfast.SoldByMove && entry.Receipt == 0 { // the order that has paid counts the tickets, sold or refunded
-		return
-	}
 	isSale := entry.Kind == holdfast.LedgerSale
 	for index, t := range s.ticketsOf(o) {
 		switch {

@@ -170,12 +170,13 @@ func TestRefundByHandWithoutAPayment(t *testing.T) {
 		RefundedMinor: 5000,
 	})
 	s.must(holdfast.SeatNotInOrder, byHand("one seat", 10))
-	s.must(holdfast.OK, byHand("SEPA 7"))
+	s.must(holdfast.RefundOwed, byHand("again"))
+	s.must(holdfast.OK, &command.MarkRefunded{Order: order, Refund: 2, Reference: "SEPA 7"})
 	s.must(holdfast.OK, byHand("twice"))
 	equal(t, "after the transfer", s.progress(), holdfast.RefundProgress{Orders: 1, Refunded: 1, RefundedMinor: 8000})
 	o, _ := s.m.Order(order)
-	equal(t, "ledger of the order", o.Ledger, holdfast.Ledger{Refunded: 8000, ManuallyRefunded: 8000})
-	equal(t, "records", len(o.ManualRefunds), 2)
+	equal(t, "ledger of the order", o.Balance, holdfast.Balance{PaidMinor: 8000, RefundedMinor: 8000})
+	equal(t, "records", len(o.Refunds), 2)
 	equal(t, "ledger of the provider", s.m.Ledger(theEvent), holdfast.Ledger{})
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/container"
@@ -53,6 +54,9 @@ var machineAnswers = query.Table(
 		if ok && h.State != holdfast.HoldSold {
 			h.TypePrices = m.typePrices(m.event(c.Event), h.Seats)
 		}
+		if ok {
+			h.Change = m.changeQuoteOf(m.event(c.Event), m.state.holds.At(m.findHold(q.Hold)))
+		}
 		if h.State == holdfast.HoldHeld {
 			if quote := m.quoteFor(c, query.QuoteRequest{Hold: q.Hold}); quote.Mode != 0 {
 				h.Quote = &quote
@@ -82,6 +86,11 @@ var machineAnswers = query.Table(
 		o, ok := m.OrderByCode(c.Event, q.Code)
 		return o, found(ok, "order", q.Code)
 	}),
+	query.Answer(query.RefundPreview, func(m *Machine, c *query.Call, q command.Refund) (holdfast.RefundPreview, error) {
+		q.Event = c.Event
+		return m.PreviewRefund(&q), nil
+	}),
+	query.Answer(query.Attention, answerAttention),
 	query.Answer(query.OrderHistory, answerOrderHistory),
 	query.Answer(query.OrderPosition, answerOrderPosition),
 	query.Answer(query.OrderChanges, answerOrderChanges),
@@ -274,6 +283,13 @@ var viewAnswers = query.Table(
 		return sv.Progress(c.Event), nil
 	}),
 
+	query.Answer(query.Statement, func(sv *StateView, c *query.Call, _ query.None) (statement view.Statement, _ error) {
+		for o := range sv.Orders(c.Event) {
+			c.Pause()
+			statement.AddOrder(&o, sv.event(c.Event).spec)
+		}
+		return statement, nil
+	}),
 	query.Answer(query.Affected, func(sv *StateView, c *query.Call, _ query.None) (holdfast.Affected, error) {
 		return sv.Affected(c.Event), nil
 	}),

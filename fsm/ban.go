@@ -177,7 +177,7 @@ func (s *state) ticketsToCancel(o *orderRecord) ticketSet {
 	if o.State == holdfast.OrderCancelled {
 		return 0
 	}
-	return s.ownTickets(o) &^ used
+	return s.openTickets(o) &^ used
 }
 
 // cancelIfBanned refunds an order of a cancelled group in full, returns its seats, and tells its buyer. It reports whether it did.

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"cmp"
-	"iter"
 	"slices"
 	"strings"
 
@@ -10,11 +9,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/container"
 	"github.com/holdfast-db/holdfast/internal/state/seating"
 )
 
-// This file has what only the box office does: holds that pass the rules for buyers, open invoices, and the cashiers'
-// totals. Its sales are in sell.go, and its refunds in refund.go.
+// This file has what only the box office does: holds that pass the rules for buyers, and the cash report. Its sales are in
+// sell.go, its refunds in refund.go, and its invoices in manualpayment.go.
 
 // staffHold gives a new or an open staff hold the selected seats and price types, and the full time of a hold.
 func (m *Machine) staffHold(c *command.StaffHold) holdfast.Outcome {
@@ -26,48 +26,22 @@ func (m *Machine) staffHold(c *command.StaffHold) holdfast.Outcome {
 	if e == nil {
 		return holdfast.EventUnknown
 	}
-	if outcome := m.checkStaffMaySell(e); outcome != holdfast.OK {
-		return outcome
-	}
-	unknownType := func(t holdfast.PriceTypeIndex) bool {
-		return t != 0 && (int(t) >= e.priceTypeCount || e.spec.Prices.Types[t].Removed)
-	}
-	tickets := int(seating.SelectedTickets(c.Selections))
-	if !e.validSelections(c.Allocation, c.Selections) || tickets == 0 || len(c.Types) > tickets ||
-		slices.ContainsFunc(c.Types, unknownType) {
-		return holdfast.SelectionInvalid
-	}
-	slot := uint32(0)
-	buyerSlot := m.findBuyer(e, id.StaffBuyer())
-	if !c.Hold.IsZero() {
-		var outcome holdfast.Outcome
-		if slot, outcome = m.findEventHold(e, id); outcome == holdfast.OK {
-			outcome = m.checkMayChange(m.state.holds.At(slot), id.StaffBuyer())
-		}
-		if outcome != holdfast.OK {
-			return outcome
-		}
-	}
-	p := m.beginPlan(e, id.StaffBuyer(), slot, 0, c.Allocation)
-	request := m.staffRequest(e, c, p.before)
-	outcome := m.pickInShare(e, &request)
-	noRowHasRoom := outcome == holdfast.NotEnough || outcome == holdfast.SoldOut
-	if noRowHasRoom && e.units.SpreadOverRows(&request) {
-		outcome = m.pickInShare(e, &request)
+	change, outcome := m.planStaffHold(e, c, func(request *seating.Request) holdfast.Outcome {
+		return m.pickInShare(e, request)
+	})
+	if outcome == holdfast.OK && change.order != 0 {
+		_, outcome = m.planChange(e, change, m.plan.units, m.plan.prices[:])
 	}
 	if outcome != holdfast.OK {
 		return outcome
 	}
-	p.units = m.picker.Units
-	p.code = p.oldCode
-	p.tickets = uint32(tickets)
-	clear(p.types[copy(p.types[:], c.Types):])
-	m.pricePlan(e)
 
 	deadline := m.state.clock + clockFromMs(e.rules.HoldTTLMs)
+	buyerSlot := m.findBuyer(e, id.StaffBuyer())
 	if buyerSlot == 0 {
 		buyerSlot = m.addBuyer(e, id.StaffBuyer())
 	}
+	slot := m.plan.hold
 	if slot == 0 {
 		slot = m.addPlannedHold(e, id, buyerSlot, deadline)
 	} else {
@@ -75,7 +49,65 @@ func (m *Machine) staffHold(c *command.StaffHold) holdfast.Outcome {
 		m.setDeadline(slot, max(deadline, m.state.holds.At(slot).Deadline))
 	}
 	m.state.holds.Edit(slot).TermsVersion = 0
+	if change.order != 0 {
+		m.beginChange(e, id, change)
+	}
 	return holdfast.OK
+}
+
+// planStaffHold checks a StaffHold, and writes the units that pick finds into m.plan. It returns the change that the command
+// names, or the zero value.
+func (m *Machine) planStaffHold(e *event, c *command.StaffHold, pick func(*seating.Request) holdfast.Outcome) (
+	change changeRequest, outcome holdfast.Outcome,
+) {
+	id := staffHoldID(c)
+	if outcome := m.checkStaffMaySell(e); outcome != holdfast.OK {
+		return change, outcome
+	}
+	unknownType := func(t holdfast.PriceTypeIndex) bool {
+		return t != 0 && (int(t) >= e.priceTypeCount || e.spec.Prices.Types[t].Removed)
+	}
+	tickets := int(seating.SelectedTickets(c.Selections))
+	if !e.validSelections(c.Allocation, c.Selections) || tickets == 0 && !(c.Change.IsSet() && selectsAnything(c.Selections)) ||
+		len(c.Types) > tickets || slices.ContainsFunc(c.Types, unknownType) {
+		return change, holdfast.SelectionInvalid
+	}
+	slot := uint32(0)
+	outcome = holdfast.OK
+	switch {
+	case c.Change.IsSet():
+		change, outcome = m.findOrderToChange(e, &c.Change, true)
+	case !c.Hold.IsZero():
+		slot, outcome = m.findEventHold(e, id)
+		if outcome == holdfast.OK {
+			outcome = m.checkMaySwap(m.state.holds.At(slot), id.StaffBuyer())
+		}
+	}
+	if outcome != holdfast.OK {
+		return change, outcome
+	}
+
+	p := m.beginPlan(e, id.StaffBuyer(), slot, 0, c.Allocation)
+	request := m.staffRequest(e, c, p.before)
+	request.Replaced = m.replacedSeats(e, &change)
+	outcome = pick(&request)
+	noRowHasRoom := outcome == holdfast.NotEnough || outcome == holdfast.SoldOut
+	if noRowHasRoom && e.units.SpreadOverRows(&request) {
+		outcome = pick(&request)
+	}
+	if outcome != holdfast.OK {
+		return change, outcome
+	}
+	p.units = m.picker.Units
+	p.code = p.oldCode
+	p.tickets = uint32(tickets)
+	clear(p.types[:])
+	if change.order != 0 {
+		copy(p.types[:tickets], m.replacedTypes(e, &change))
+	}
+	copy(p.types[:], c.Types)
+	m.pricePlan(e)
+	return change, holdfast.OK
 }
 
 func staffHoldID(c *command.StaffHold) holdfast.HoldID { return cmp.Or(c.Hold, holdfast.HoldID(c.ID)) }
@@ -145,77 +177,6 @@ func (e *event) cashier(number uint16) string {
 	return e.life.Cashiers[number-1]
 }
 
-// findOpenInvoice returns the slot in state.orders of an order whose invoice is open.
-func (m *Machine) findOpenInvoice(event holdfast.EventID, id holdfast.OrderID) (order uint32, _ holdfast.Outcome) {
-	_, slot, outcome := m.findOrder(event, id)
-	if outcome != holdfast.OK {
-		return 0, outcome
-	}
-	if order = m.state.holds.At(slot).Order; !m.state.detailsOf(m.state.orders.At(order)).InvoiceOpen {
-		return 0, holdfast.InvoiceNotOpen
-	}
-	return order, holdfast.OK
-}
-
-func (m *Machine) markInvoicePaid(c *command.MarkInvoicePaid) holdfast.Outcome {
-	order, outcome := m.findOpenInvoice(c.Event, c.Order)
-	if outcome != holdfast.OK {
-		return outcome
-	}
-
-	due := m.state.detailsOf(m.state.orders.At(order))
-	paid := due.RemainingMinor + due.Kept.minor()
-	if c.ExpectedMinor != 0 && c.ExpectedMinor != paid {
-		return holdfast.AmountMismatch
-	}
-
-	details := m.editDetails(order)
-	details.InvoiceOpen = false
-	details.InvoiceWay = cmp.Or(c.Way, holdfast.ByTransfer)
-	details.InvoiceCashier = m.event(c.Event).cashierNumber(m.author)
-	m.bookNote(order, holdfast.LedgerInvoicePaid, paid)
-	m.record(order, changeInvoicePaid.of(0, paid))
-	return holdfast.OK
-}
-
-// cancelInvoice takes back the revenue of an order whose invoice will not be paid, and puts its seats back on sale.
-func (m *Machine) cancelInvoice(c *command.CancelInvoice) holdfast.Outcome {
-	order, outcome := m.findOpenInvoice(c.Event, c.Order)
-	if outcome != holdfast.OK {
-		return outcome
-	}
-	value := m.state.valueOf(m.state.orders.At(order))
-	if used, _ := m.state.usedTickets(m.state.orders.At(order)); used&value.open != 0 && !c.EvenIfUsed {
-		return holdfast.TicketUsed
-	}
-
-	due := value.remaining + value.kept.minor()
-	m.book(order, m.state.newEntry(holdfast.LedgerInvoiceCancelled, due, &value, &orderValue{}))
-	m.setValue(order, &orderValue{})
-	m.cancelOrder(m.state.orders.At(order).Hold)
-	m.record(order, changeInvoiceCancelled.of(value.open, due))
-	return holdfast.OK
-}
-
-// invoiceReductions returns the time and the amount of each ledger entry that took back a part of an invoice without a
-// payout, because it was still open: a refund, or its cancellation. Those entries come before any that is paid out.
-func (s *state) invoiceReductions(details *orderDetails) iter.Seq2[int64, int64] {
-	return func(yield func(atMs, minor int64) bool) {
-		left := details.Quote.TotalMinor - details.RemainingMinor - details.Kept.minor() - details.ManuallyRefunded -
-			details.ManualRefundDue
-		for _, entry := range s.entriesOf(details) {
-			minor := min(entry.AmountMinor, left)
-			if minor <= 0 || entry.Kind != holdfast.LedgerRefund && entry.Kind != holdfast.LedgerInvoiceCancelled {
-				continue
-			}
-			left -= minor
-			if !yield(entry.AtMs, minor) {
-				return
-			}
-		}
-	}
-}
-
 // Takings adds up what each cashier has sold, collected and paid out for an event, which must exist, from fromMs until
 // before untilMs on the wall clock.
 func (sv *StateView) Takings(id holdfast.EventID, fromMs, untilMs int64) (all view.Takings) {
@@ -227,34 +188,55 @@ func (sv *StateView) Takings(id holdfast.EventID, fromMs, untilMs int64) (all vi
 			all.Add(total)
 		}
 	}
-	for _, o := range s.ordersOf(e) {
-		if !o.Kind.ByStaff() {
-			continue
-		}
-		details := s.detailsOf(o)
-		sale := view.CashierTotal{Cashier: e.cashier(details.Cashier), By: o.Kind.String(), Orders: 1,
-			SoldMinor: details.Quote.TotalMinor}
-		for _, t := range s.ticketsOf(o) {
-			if !t.Extra {
-				sale.Tickets++
-			}
-		}
-		add(o.SoldAtMs, sale)
-		if o.Kind != holdfast.SoldByInvoice {
-			continue
-		}
-		for atMs, minor := range s.invoiceReductions(&details) {
-			add(atMs, view.CashierTotal{Cashier: sale.Cashier, By: sale.By, RefundedMinor: minor})
-		}
-		for _, entry := range s.entriesOf(&details) {
-			if entry.Kind == holdfast.LedgerInvoicePaid {
-				add(entry.AtMs, view.CashierTotal{Cashier: e.cashier(details.InvoiceCashier), By: details.InvoiceWay.String(),
-					CollectedMinor: entry.AmountMinor})
+	addPayouts := func(refunds container.Chain, order holdfast.OrderID) {
+		for r := range s.refunds.Backward(refunds) {
+			if r.isPaidOut() && r.Order == order {
+				add(r.PaidMs, view.CashierTotal{Cashier: e.cashier(r.Cashier), By: r.Method.String(), RefundedMinor: r.AmountMinor})
 			}
 		}
 	}
-	for r := range s.manualRefundsIn(e) {
-		add(r.AtMs, view.CashierTotal{Cashier: r.Author, By: r.Way.String(), RefundedMinor: r.AmountMinor})
+	for _, o := range s.ordersOf(e) {
+		details := s.detailsOf(o)
+		if o.Kind.ByStaff() {
+			s.addSaleToTakings(o, &details, add)
+		}
+		addPayouts(details.Refunds, s.idOf(o))
+	}
+	for _, p := range s.paymentsOf(e) {
+		addPayouts(p.Refunds, holdfast.OrderID{})
 	}
 	return all
+}
+
+// addSaleToTakings calls add for an order that staff have sold, and for each later payment, with the time at which it counts.
+func (s *state) addSaleToTakings(o *orderRecord, details *orderDetails, add func(atMs int64, total view.CashierTotal)) {
+	e := s.eventOf(o)
+	credit := s.sumLinks(details).CreditMinor
+	sale := view.CashierTotal{Cashier: e.cashier(details.Cashier), By: o.Kind.String(), Orders: 1,
+		SoldMinor: details.Quote.TotalMinor - credit}
+	for _, t := range s.ticketsOf(o) {
+		if !t.Extra {
+			sale.Tickets++
+		}
+	}
+	add(o.SoldAtMs, sale)
+	for _, entry := range s.entriesOf(details) {
+		if entry.UnpaidMinor > 0 {
+			add(entry.AtMs, view.CashierTotal{Cashier: sale.Cashier, By: sale.By, RefundedMinor: entry.UnpaidMinor})
+		}
+	}
+	payments := s.paymentsFor(o, details)
+	for _, p := range payments {
+		total := view.CashierTotal{By: p.Method.String(), CollectedMinor: p.AmountMinor}
+		if p.Corrects != 0 {
+			total = view.CashierTotal{By: p.Method.String(), CorrectedMinor: p.AmountMinor}
+		}
+		for p.Corrects != 0 { // the money is in the drawer of the cashier who took it, since that day
+			p = payments[p.Corrects-1]
+		}
+		if details.Invoiced || total.CorrectedMinor != 0 {
+			total.Cashier = e.cashier(p.Cashier)
+			add(p.AtMs, total)
+		}
+	}
 }

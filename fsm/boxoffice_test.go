@@ -90,21 +90,21 @@ func TestEachCashierHasATotal(t *testing.T) {
 	nextDay := s.m.state.wallMs + 1
 	s.authored([]string{"bob"}, ofSeats(cash, 10))
 	equal(t, "the day of the sales", s.takings(0, nextDay),
-		"[{ann card eur 1 1 5100 0 0} {ann cash eur 1 2 8200 0 0} {bob complimentary eur 1 2 0 0 0}]")
-	equal(t, "the next day", s.takings(nextDay, math.MaxInt64), "[{bob cash eur 0 0 0 0 3000}]")
+		"[{ann card eur 1 1 5100 0 0 0} {ann cash eur 1 2 8200 0 0 0} {bob complimentary eur 1 2 0 0 0 0}]")
+	equal(t, "the next day", s.takings(nextDay, math.MaxInt64), "[{bob cash eur 0 0 0 0 0 3000}]")
 	equal(t, "figures", fmt.Sprint(s.figures().SaleKinds),
 		"[{card 1 0 0 0 0 0 5100 100 0} {cash 2 1 0 0 0 0 5200 200 0} {complimentary 2 0 0 0 0 0 0 0 0}]")
 
 	// After a cancellation, the money counts when a cashier pays it out.
 	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
 	s.must(holdfast.EventClosed, staffSeats(5))
-	equal(t, "owed", s.orderOf(card).Ledger.Owed, 5100)
-	s.authored([]string{"cem"}, ofSeats(card))
-	s.authored([]string{"cem"}, ofSeats(card))
+	equal(t, "owed", s.orderOf(card).Balance.RefundDueMinor, 5100)
+	s.authored([]string{"cem"}, &command.MarkRefunded{Order: card, Refund: 1, Method: holdfast.ByCard})
+	s.must(holdfast.RefundUnknown, &command.MarkRefunded{Order: card, Refund: 1})
 	to := shardWithNeighbour(t, 4)
 	equal(t, "move to another shard", move(s, to), holdfast.OK)
-	equal(t, "after the move", to.takings(0, math.MaxInt64), "[{ann card eur 1 1 5100 0 0} {ann cash eur 1 2 8200 0 0} "+
-		"{bob cash eur 0 0 0 0 3000} {bob complimentary eur 1 2 0 0 0} {cem card eur 0 0 0 0 5100}]")
+	equal(t, "after the move", to.takings(0, math.MaxInt64), "[{ann card eur 1 1 5100 0 0 0} {ann cash eur 1 2 8200 0 0 0} "+
+		"{bob cash eur 0 0 0 0 0 3000} {bob complimentary eur 1 2 0 0 0 0} {cem card eur 0 0 0 0 0 5100}]")
 }
 
 func TestOpenInvoices(t *testing.T) {
@@ -118,28 +118,27 @@ func TestOpenInvoices(t *testing.T) {
 	s.must(holdfast.OK, ofSeats(cancelled, 11))
 	equal(t, "open", s.figures().OpenInvoicesMinor, 5200+5200+5100)
 
-	s.must(holdfast.OK, &command.MarkInvoicePaid{Order: paid})
+	s.must(holdfast.OK, &command.RecordPayment{Order: paid})
 	s.must(holdfast.InvoiceNotOpen, &command.CancelInvoice{Order: paid})
-	s.mustHaveLedger(paid, "sale 8200, #1 5100/0, #2 3100/0", "refund 3000, #2 -3100/0, kept_fees 100/0",
-		"invoice_paid 5200")
+	s.mustHaveLedger(paid, "sale 8200, #1 5100/0, #2 3100/0", "refund 3000, #2 -3100/0, kept_fees 100/0")
 
 	s.must(holdfast.OK, &command.CancelInvoice{Order: cancelled})
-	s.must(holdfast.InvoiceNotOpen, &command.MarkInvoicePaid{Order: cancelled})
+	s.must(holdfast.InvoiceNotOpen, &command.RecordPayment{Order: cancelled})
 	s.mustHaveLedger(cancelled, "sale 8200, #1 5100/0, #2 3100/0", "refund 3000, #2 -3100/0, kept_fees 100/0",
 		"invoice_cancelled 5200, #1 -5100/0, kept_fees -100/0")
 	equal(t, "a cancelled ticket", s.orderOf(cancelled).Tickets[0].Status, holdfast.TicketUnpaid)
 	equal(t, "its seats", fmt.Sprint(s.states(1, 11)), "[free blocked]")
 	equal(t, "revenue", s.figures().Total.RevenueMinor, 5200+5100)
-	equal(t, "takings", s.takings(0, math.MaxInt64), "[{ transfer eur 0 0 0 5200 0} {ann invoice eur 3 5 21500 0 11200}]")
+	equal(t, "takings", s.takings(0, math.MaxInt64), "[{ transfer eur 0 0 0 5200 0 0} {ann invoice eur 3 5 21500 0 0 11200}]")
 	nextDay := s.m.state.wallMs + 1
 
 	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
-	equal(t, "owed for a paid invoice", s.orderOf(paid).Ledger.Owed, 5100)
-	equal(t, "owed for an open one", s.orderOf(forgotten).Ledger.Owed, 0)
+	equal(t, "owed for a paid invoice", s.orderOf(paid).Balance.RefundDueMinor, 5100)
+	equal(t, "owed for an open one", s.orderOf(forgotten).Balance.OwedMinor(), 0)
 	equal(t, "still open", s.figures().OpenInvoices.Count, 0)
-	s.authored([]string{"bob"}, &command.Refund{Order: paid, Reason: holdfast.RefundBuyer, ManualReference: "SEPA 2"})
+	s.authored([]string{"bob"}, &command.MarkRefunded{Order: paid, Refund: 1, Reference: "SEPA 2"})
 	equal(t, "takings after the event is cancelled", s.takings(nextDay, math.MaxInt64),
-		"[{ann invoice eur 0 0 0 0 5100} {bob transfer eur 0 0 0 0 5100}]")
+		"[{ann invoice eur 0 0 0 0 0 5100} {bob transfer eur 0 0 0 0 0 5100}]")
 }
 
 // A released allocation joins the public seats, also while a presale keeps those back.

@@ -61,6 +61,15 @@ func (m *Machine) checkMayChange(h *holdRecord, buyer holdfast.BuyerID) holdfast
 	return holdfast.OK
 }
 
+// checkMaySwap is checkMayChange for a command that gives the hold other units. A change of an order needs a new hold for that.
+func (m *Machine) checkMaySwap(h *holdRecord, buyer holdfast.BuyerID) holdfast.Outcome {
+	outcome := m.checkMayChange(h, buyer)
+	if outcome == holdfast.OK && m.isForChange(h.ID) {
+		return holdfast.ChangeNotAllowed
+	}
+	return outcome
+}
+
 // hasOpenHold reports whether a buyer has an unsold hold that keeps them from having another.
 func (m *Machine) hasOpenHold(e *event, buyer holdfast.BuyerID) bool {
 	slot := m.findBuyer(e, buyer)

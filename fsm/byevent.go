@@ -26,31 +26,6 @@ func (s *state) effectsOf(e *event) iter.Seq2[uint32, *effectRecord] {
 	return container.Each(&s.effects, s.effectLists.Slots(e.effects))
 }
 
-// manualRefundsIn yields the manual refunds of an event, oldest first.
-func (s *state) manualRefundsIn(e *event) iter.Seq[*manualRefund] {
-	return func(yield func(*manualRefund) bool) {
-		for _, i := range e.manualRefunds {
-			if !yield(&s.manualRefunds[i]) {
-				return
-			}
-		}
-	}
-}
-
-func (s *state) eventOfManualRefund(r *manualRefund) *event {
-	if r.Payment != 0 {
-		return s.events[s.payments.At(r.Payment).Event]
-	}
-	return s.events[s.holds.At(s.orders.At(r.Order).Hold).Event]
-}
-
-// listManualRefund adds the element i of state.manualRefunds to the list of its event, and returns that event.
-func (s *state) listManualRefund(i int) *event {
-	e := s.eventOfManualRefund(&s.manualRefunds[i])
-	e.manualRefunds = append(e.manualRefunds, uint32(i))
-	return e
-}
-
 // unsoldHoldsOf yields the holds of an event that are not sold. It looks at each of the event's units, because a list of
 // holds would slow down every claim.
 func (s *state) unsoldHoldsOf(e *event) iter.Seq[*holdRecord] {

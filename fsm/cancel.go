@@ -49,7 +49,7 @@ func (m *Machine) notifyOrRefund(e *event, order uint32, reason holdfast.Notific
 	o := *m.state.orders.At(order)
 	h := m.state.holds.At(o.Hold)
 	switch {
-	case h.Event != e.index || m.state.ownTickets(&o) == 0:
+	case h.Event != e.index || m.state.openTickets(&o) == 0:
 		return false
 	case reason == holdfast.NotificationBanned:
 		return m.cancelIfBanned(e, order)
@@ -62,7 +62,7 @@ func (m *Machine) notifyOrRefund(e *event, order uint32, reason holdfast.Notific
 	}
 	// Record the refund even if the payment is disputed. In that case the refund waits for the bank's decision, and is
 	// not paid out if a chargeback returns the money.
-	m.refundInFull(order, m.state.ownTickets(&o), false)
+	m.refundInFull(order, m.state.openTickets(&o), false)
 	m.record(order, changeOfEvent(reason).of(0, 0))
 	return true
 }
@@ -71,15 +71,14 @@ func (m *Machine) notifyOrRefund(e *event, order uint32, reason holdfast.Notific
 func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
 	s := &sv.state
 	e := sv.event(id)
-	toRefund := map[holdfast.OrderID]ticketSet{} // by the order that has paid, which may be of another date
 	holders := map[holdfast.MailHash]bool{}
-	for _, o := range s.ordersOf(e) {
-		if s.ownTickets(o) == 0 {
+	for slot, o := range s.ordersOf(e) {
+		if s.openTickets(o) == 0 {
 			continue
 		}
 		a.Orders++
 		used, _ := s.usedTickets(o)
-		a.Entered += int64(bits.OnesCount64(uint64(used & s.ownTickets(o))))
+		a.Entered += int64(bits.OnesCount64(uint64(used & s.openTickets(o))))
 		if a.Mails == 0 {
 			a.Example = s.holds.At(o.Hold).ID.Order()
 		}
@@ -89,25 +88,17 @@ func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
 		for address := range s.holdersOf(o) {
 			holders[address] = true
 		}
-		payer, paid := s.paidIn(o, s.ownTickets(o))
-		toRefund[payer] |= paid
-	}
-	a.Holders = int64(len(holders))
-	for s, date := range sv.dates(s.payingDates(e)) {
-		for slot, o := range s.ordersOf(date) {
-			tickets := toRefund[s.holds.At(o.Hold).ID.Order()]
-			if tickets == 0 {
-				continue
-			}
-			owed := s.planRefund(slot, tickets, 0, false).owed
-			switch {
-			case o.Payment != 0:
-				a.RefundMinor += owed
-			case !s.detailsOf(o).InvoiceOpen:
-				a.ByHandMinor += owed
+		plan := s.planRefund(slot, s.openTickets(o), 0, false)
+		plan.payOut(s, payoutChoice{})
+		for _, r := range plan.refunds {
+			if r.waitsForStaff() {
+				a.ByHandMinor += r.AmountMinor
+			} else {
+				a.RefundMinor += r.AmountMinor
 			}
 		}
 	}
+	a.Holders = int64(len(holders))
 	return a
 }
 
@@ -115,26 +106,22 @@ func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
 // Orders not paid through the provider, such as invoiced ones, must be refunded by the organizer instead. Tickets that
 // friends hold, and those that were used at a door, stay valid.
 func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
-	e, slot, outcome := m.findOrder(c.Event, c.Order)
+	_, slot, outcome := m.findOrder(c.Event, c.Order)
 	if outcome != holdfast.OK {
 		return outcome
 	}
-	o := m.state.orders.At(m.state.holds.At(slot).Order)
-	details := m.state.detailsOf(o)
-	used, _ := m.state.usedTickets(o)
-	own := m.state.ownTickets(o) &^ m.state.passedOn(&details) &^ used
-	payer, _ := m.payerOf(m.state.holds.At(slot).Order, 0)
-	paid := m.state.orders.At(payer)
+	order := m.state.holds.At(slot).Order
+	o := m.state.orders.At(order)
+	tickets := m.state.returnableTickets(order)
 	switch {
-	case m.state.ownTickets(o) == 0:
+	case m.state.openTickets(o) == 0:
 		return holdfast.OK
-	case m.state.wallMs >= m.state.returnUntilMs(e, m.state.holds.At(slot).Order),
-		paid.Payment == 0 && m.state.detailsOf(paid).RemainingMinor > 0, own == 0:
+	case tickets == 0:
 		return holdfast.ReturnNotAllowed
-	case paid.Payment != 0 && m.state.payments.At(paid.Payment).refundsWait():
+	case m.state.refundsWait(o):
 		return holdfast.OrderDisputed
 	}
-	plan := m.refundInFull(m.state.holds.At(slot).Order, own, true)
+	plan := m.refundInFull(order, tickets, true)
 	m.notifyOfRefundWithoutMoney(&plan)
 	return holdfast.OK
 }

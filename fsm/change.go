@@ -15,6 +15,7 @@ type change struct {
 	changeKind
 	tickets     ticketSet
 	amountMinor int64
+	refund      uint16       // the number of the refund that it is about, or 0
 	seats       []seatChange // only for changeReseated
 }
 
@@ -49,14 +50,16 @@ var (
 	changePaidAgain        = booked(holdfast.LedgerSale, holdfast.NotificationPaid, mailsAll)
 	changeCancelled        = listed(holdfast.HistoryCancelled, holdfast.NotificationCancelled, mailsAll)
 	changeBanned           = listed(holdfast.HistoryBanned, holdfast.NotificationBanned, mailsBuyer|itemized)
-	changeInvoicePaid      = booked(holdfast.LedgerInvoicePaid, holdfast.NotificationInvoicePaid, 0)
+	changeInvoicePaid      = listed(holdfast.HistoryPaymentRecorded, holdfast.NotificationInvoicePaid, mailsBuyer|itemized)
+	changeInvoicePartPaid  = listed(holdfast.HistoryPaymentRecorded, holdfast.NotificationInvoicePartPaid, mailsBuyer|itemized)
+	changePaymentCorrected = listed(holdfast.HistoryPaymentCorrected, holdfast.NotificationPaymentCorrected, itemized)
 	changeInvoiceCancelled = booked(holdfast.LedgerInvoiceCancelled, holdfast.NotificationCancelled, mailsAll)
 
 	changeRefundGranted  = booked(holdfast.LedgerRefund, holdfast.NotificationRefundGranted, itemized)
 	changeRefundPaid     = listed(holdfast.HistoryRefundPaid, holdfast.NotificationRefunded, mailsBuyer|itemized)
-	changeRefundUnneeded = unlisted(holdfast.NotificationRefunded, mailsBuyer|itemized) // no money has to move
-	changeRefundFailed   = booked(holdfast.LedgerRefundFailed, holdfast.NotificationRefundFailed, 0)
-	changeRefundRetried  = listed(holdfast.HistoryRefundRetried, holdfast.NotificationRefundRetried, 0)
+	changeRefundUnneeded = unlisted(holdfast.NotificationRefunded, mailsBuyer|itemized) // no money is on its way
+	changeRefundFailed   = booked(holdfast.LedgerRefundFailed, holdfast.NotificationRefundFailed, itemized)
+	changeRefundRetried  = listed(holdfast.HistoryRefundRetried, holdfast.NotificationRefundRetried, itemized)
 	changeProviderRefund = booked(holdfast.LedgerProviderRefund, holdfast.NotificationRefunded, itemized)
 
 	changeDisputed = map[holdfast.DisputeState]changeKind{
@@ -74,9 +77,10 @@ var (
 	// changeHolderErased is about a friend, and names their ticket.
 	changeHolderErased = listed(holdfast.HistoryErased, holdfast.NotificationErased, itemized)
 
-	changeReseated = listed(holdfast.HistoryReseated, holdfast.NotificationMoved, mailsAll|itemized)
-	changeMovedOut = listed(holdfast.HistoryMovedOut, holdfast.NotificationDateChanged, itemized)
-	changeMovedIn  = listed(holdfast.HistoryMovedIn, holdfast.NotificationDateChanged, mailsAll)
+	changeReseated     = listed(holdfast.HistoryReseated, holdfast.NotificationMoved, mailsAll|itemized)
+	changeExchanged    = listed(holdfast.HistoryExchanged, holdfast.NotificationExchanged, itemized)
+	changeReplaces     = listed(holdfast.HistoryReplaces, holdfast.NotificationExchanged, mailsAll)
+	changeAddOnsBought = listed(holdfast.HistoryAddOnsBought, holdfast.NotificationAddOnsBought, itemized)
 
 	changeOffered         = listed(holdfast.HistoryOffered, holdfast.NotificationTransferOffered, itemized)
 	changeOfferWithdrawn  = listed(holdfast.HistoryOfferWithdrawn, holdfast.NotificationOfferWithdrawn, itemized)
@@ -134,6 +138,7 @@ func (m *Machine) record(order uint32, c change) {
 	if c.options&itemized != 0 {
 		message.Tickets = c.tickets
 		message.Amount = c.amountMinor
+		message.Refund = c.refund
 		friends = c.tickets
 	}
 	if c.options&mailsBuyer != 0 && m.hasAddress(o) {

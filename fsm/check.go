@@ -22,6 +22,7 @@ func (m *Machine) Check() []Violation {
 	c.checkByEvent()
 	c.checkEntitlements()
 	c.checkShows()
+	c.checkBalances()
 	c.checkDedupTable()
 	c.checkQueues()
 	c.checkBallots()
@@ -66,7 +67,7 @@ const (
 	RuleEntersOnce   = "I17 enters once"            // the shard has admitted no ticket that was inside
 	RuleHolder       = "I18 one holder"             // a ticket has one holder, whose version no earlier holder had
 	RuleResale       = "I18 returns are refunded"   // a returned ticket is refunded as soon as its seat is sold again
-	RuleMoved        = "I15 one date"               // a ticket that moved to another date has one successor, until it is refunded
+	RuleLinks        = "I15 one ticket"             // an exchanged ticket has one successor, and linked orders agree about their money
 	RuleOutbox       = "outbox"                     // the outbox has exactly the tasks that the payments need
 	RulePromo        = "promotion uses"             // the uses of promotion codes are counted correctly
 	RuleCodes        = "access code uses"           // each use of an access code is counted and has a hold or order

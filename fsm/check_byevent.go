@@ -35,16 +35,9 @@ func (c *checker) checkByEvent() {
 	for slot, x := range s.effects.All() {
 		effects[x.Event] = append(effects[x.Event], slot)
 	}
-	manualRefunds := map[*event][]uint32{}
-	for i := range s.manualRefunds {
-		e := s.eventOfManualRefund(&s.manualRefunds[i])
-		manualRefunds[e] = append(manualRefunds[e], uint32(i))
-	}
 	c.checkShowIndexes()
 	c.require(s.audit.IndexesAreRight(), RuleIndex, "the indexes of the audit log are wrong")
 	for _, e := range s.events {
-		c.require(slices.Equal(e.manualRefunds, manualRefunds[e]), RuleIndex,
-			"%s has a wrong list of manual refunds", e.id)
 		c.require(slices.Equal(e.orders, orders[e.index]), RuleIndex, "%s has a wrong list of orders", e.id)
 		c.require(slices.Equal(s.paymentLists.Slots(e.payments), payments[e.index]), RuleIndex,
 			"%s has a wrong list of payments", e.id)

@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"slices"
+
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/state/container"
 )
@@ -75,9 +77,16 @@ func (c *checker) checkOutbox(p *paymentRecord) {
 	case holdfast.PaymentCapturing:
 		ok = kind == holdfast.EffectCapture
 	case holdfast.PaymentCaptured:
-		ok = kind == holdfast.EffectRefund && p.Owed > 0 ||
-			kind == 0 && (p.Owed == p.EarlierRefunds || p.refundsWait())
-		ok = ok && (p.Order != 0 || p.Owed > 0)
+		isDue := slices.ContainsFunc(c.state.refundsFrom(p), func(r refundRecord) bool { return r.Stage == refundDue })
+		ok = kind == holdfast.EffectRefund || kind == 0 && (!isDue || p.refundsWait())
+		ok = ok && !slices.ContainsFunc(c.state.refundsFrom(p), func(r refundRecord) bool {
+			if r.Stage != refundSent {
+				return false
+			}
+			owner := c.state.effects.At(r.Effect).Payment // 0 if the effect is gone
+			return owner == 0 || c.state.payments.At(owner) != p
+		})
+		ok = ok && (p.Order != 0 || c.state.ledgerOf(p).Owed > 0)
 	case holdfast.PaymentVoided, holdfast.PaymentFailed, holdfast.PaymentReturned:
 		ok = kind == 0 && p.EndedMs > 0 && p.Order == 0
 	}
@@ -88,9 +97,6 @@ func (c *checker) checkOutbox(p *paymentRecord) {
 // checkEffects checks each effect in the outbox, and that the due effects are sorted correctly.
 func (c *checker) checkEffects() {
 	deadLettered := 0
-	earlierRefunds := map[uint32]int64{}
-	failedRefunds := map[uint32]int64{}
-	manualByPayment := map[uint32]int64{}
 	for slot, x := range c.state.effects.All() {
 		found := c.findEffect(x.ID)
 		c.require(found == slot, RuleIndex, "%s is in slot %d, but the index says %d", x.ID, slot, found)
@@ -100,14 +106,16 @@ func (c *checker) checkEffects() {
 		if x.Payment != 0 {
 			owns := c.state.payments.Has(x.Payment) && c.state.payments.At(x.Payment).Effect == slot
 			if !owns && x.Kind == holdfast.EffectRefund {
-				earlierRefunds[x.Payment] += x.Amount
 				owns = c.state.payments.Has(x.Payment)
 			}
 			c.require(owns, RuleOutbox, "%s belongs to a payment that has another effect", x.ID)
 			if owns && x.Kind == holdfast.EffectRefund {
 				p := c.state.payments.At(x.Payment)
-				c.require(x.Amount > 0 && x.Amount <= p.Owed && p.Order == x.Order, RuleMoney,
-					"%s refunds %d, but %d are pending", x.ID, x.Amount, p.Owed)
+				sent := sumOfRefunds(c.state.refundsIn(slot))
+				c.require(x.Amount > 0 && x.Amount == sent && p.Order == x.Order, RuleMoney,
+					"%s refunds %d, but its records have %d", x.ID, x.Amount, sent)
+				c.require(c.state.stateOfRefundEffect(x) != holdfast.RefundIsPending || !c.state.lacksAccount(c.state.events[x.Event]),
+					RuleOutbox, "%s is pending, but its account is disconnected", x.ID)
 			}
 			if owns && x.Kind == holdfast.EffectCapture {
 				p := c.state.payments.At(x.Payment)
@@ -117,9 +125,6 @@ func (c *checker) checkEffects() {
 		}
 		if x.State == holdfast.EffectDeadLettered {
 			deadLettered++
-			if x.Kind == holdfast.EffectRefund {
-				failedRefunds[x.Payment] += x.Amount
-			}
 		}
 		c.require(
 			x.State == holdfast.EffectDeadLettered || x.NotBefore <= c.state.clock ||
@@ -129,35 +134,6 @@ func (c *checker) checkEffects() {
 			x.ID,
 			x.NotBefore,
 		)
-	}
-	manualByOrder := map[uint32]int64{}
-	for _, r := range c.state.manualRefunds {
-		manualByPayment[r.Payment] += r.AmountMinor
-		manualByOrder[r.Order] += r.AmountMinor
-	}
-	for slot, o := range c.state.orders.All() {
-		if c.state.orderDetails.Has(o.Details) {
-			details := c.state.detailsOf(o)
-			c.require(details.ManuallyRefunded == manualByOrder[slot] && details.ManualRefundDue >= 0, RuleMoney,
-				"order %d has manual refunds of %d and owes %d, but the records have %d",
-				slot, details.ManuallyRefunded, details.ManualRefundDue, manualByOrder[slot])
-		}
-	}
-	for slot, p := range c.state.payments.All() {
-		c.require(
-			p.FailedRefunds == failedRefunds[slot] && p.ManuallyRefunded == manualByPayment[slot] &&
-				manualByPayment[slot] <= p.Refunded,
-			RuleMoney,
-			"payment %q has failed refunds of %d and manual ones of %d, but the records have %d and %d",
-			p.ref(),
-			p.FailedRefunds,
-			p.ManuallyRefunded,
-			failedRefunds[slot],
-			manualByPayment[slot],
-		)
-		c.require(p.EarlierRefunds == earlierRefunds[slot] && p.EarlierRefunds <= p.Owed, RuleOutbox,
-			"payment %q has earlier refunds of %d, but their effects have %d, and %d are pending",
-			p.ref(), p.EarlierRefunds, earlierRefunds[slot], p.Owed)
 	}
 	ready := 0
 	last := container.Priority{}
@@ -196,13 +172,13 @@ func (c *checker) checkOrderMoney() {
 		}
 		h := c.state.holds.At(o.Hold)
 		hasPaymentRules := c.state.events[h.Event].paymentRules.Enabled()
-		c.require(o.State >= holdfast.OrderCapturing && o.State <= holdfast.OrderCancelled, RuleMoney,
+		c.require(o.State >= holdfast.OrderCapturing && o.State <= holdfast.OrderExchanged, RuleMoney,
 			"%s is in the unknown state %d", h.ID.Order(), o.State)
 		if o.Details != 0 && !c.state.orderDetails.Has(o.Details) {
 			continue // checkOrders reports the missing details record
 		}
 		details := c.state.detailsOf(o)
-		unrefunded := c.unrefundedUnits(o)
+		unrefunded := len(c.state.openTickets(o).numbers())
 		c.require(unrefunded > 0 || details.RemainingMinor == 0, RuleMoney, "%s has no units left, but the value %d",
 			h.ID.Order(), details.RemainingMinor)
 		state := holdfast.PaymentState(0)
@@ -218,8 +194,9 @@ func (c *checker) checkOrderMoney() {
 			ok = unrefunded > 0 && (paid && state == holdfast.PaymentCaptured || !paid && o.Payment == 0)
 		case holdfast.OrderUnpaid:
 			ok = paid && o.Payment == 0 && unrefunded > 0 && h.Deadline > 0
-		case holdfast.OrderRefunded:
-			ok = unrefunded == 0 && (state == holdfast.PaymentCaptured || o.Payment == 0)
+		case holdfast.OrderRefunded, holdfast.OrderExchanged:
+			ok = unrefunded == 0 && (o.State == holdfast.OrderExchanged) == (details.Exchanged != 0) &&
+				(state == holdfast.PaymentCaptured || o.Payment == 0)
 		case holdfast.OrderCancelled:
 			ok = o.Payment == 0 && h.UnitCount == 0 && details.RemainingMinor == 0
 		}

@@ -110,6 +110,13 @@ func (c *checker) checkUnits() {
 			c.require(slices.Equal(counter.have, counter.recount), RuleConservation, "%s: %s counters %v, recount %v",
 				e.id, counter.what, counter.have, counter.recount)
 		}
+		limits := e.spec.DayLimits()
+		used := limits.Used(e.units.Stock())
+		twice := c.placesCountedTwice(e, &limits)
+		for day, capacity := range limits.Capacity {
+			c.require(used[day]-twice[day] <= int(capacity), RuleInventory, "%s: day %d is oversold: %d places of %d are in use",
+				e.id, day, used[day], capacity)
+		}
 		for _, wrong := range e.units.Check() {
 			c.require(false, RuleInventory, "%s: %s", e.id, wrong)
 		}

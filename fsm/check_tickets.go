@@ -72,8 +72,8 @@ func (c *checker) checkTicketsOf(o *orderRecord, h *holdRecord, details *orderDe
 		c.require(false, RulePrice, "the tickets of %s have other seats than it owns", id)
 	}
 	if details.Refunded>>count != 0 || details.Returned>>count != 0 ||
-		(details.RefundedWithEvent|details.RefundUnsent)&^details.Refunded != 0 ||
-		details.Returned&^details.Refunded&^details.ForResale&^details.Moved != 0 &&
+		details.RefundedWithEvent&^details.Refunded != 0 ||
+		details.Returned&^details.Refunded&^details.ForResale&^details.Exchanged != 0 &&
 			o.State != holdfast.OrderCancelled {
 		c.require(false, RulePrice, "%s has %d tickets, of which %b are refunded and %b returned",
 			id, count, details.Refunded, details.Returned)
@@ -102,7 +102,7 @@ func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDet
 		sum = sum.Plus(entry)
 		booked = booked ^ record.Tickets
 		switch record.Kind {
-		case holdfast.LedgerSale, holdfast.LedgerRefund:
+		case holdfast.LedgerSale, holdfast.LedgerRefund, holdfast.LedgerExchange:
 			c.require(max(entry.Total(), -entry.Total()) == record.AmountMinor, RulePrice,
 				"%s has a %s of %d whose parts add up to %d", id, record.Kind, record.AmountMinor, entry.Total())
 		case holdfast.LedgerChargeback:
@@ -118,38 +118,32 @@ func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDet
 	if o.State == holdfast.OrderUnpaid {
 		v = orderValue{}
 	}
-	if worth := v.remainingAmounts().Plus(v.kept.total().asFees(&v.quote)); sum != worth || booked != v.open {
+	if worth := v.remainingAmounts().Plus(v.kept.total().fees(&v.quote)).Plus(v.kept.total().price(&v.quote)); sum != worth || booked != v.open {
 		c.require(false, RulePrice, "the ledger of %s adds up to %+v for the tickets %b, but it is worth %+v for %b",
 			id, sum, booked, worth, v.open)
 	}
 	if o.Payment != 0 {
-		p := s.payments.At(o.Payment)
-		earned := p.capturedOrCapturing() + p.ChargebackLoss - p.Owed - p.Refunded - p.ChargedBack
-		if sum.Total() != earned || chargedBack != p.ChargedBack && !s.isLedgerFull(o) {
+		p := s.ledgerOf(s.payments.At(o.Payment))
+		earned := p.Captured + p.Capturing + p.ChargebackLoss - p.Owed - p.Refunded - p.ChargedBack - p.Exchanged
+		if sum.Total() != earned || chargedBack != p.ChargedBack && !s.isLedgerFull(o) && s.sumLinks(details).CreditMinor == 0 {
 			c.require(false, RulePrice,
 				"the ledger of %s adds up to %d after chargebacks of %d, but its payment has %+v",
-				id, sum.Total(), chargedBack, s.ledgerOf(p))
+				id, sum.Total(), chargedBack, p)
 		}
 	}
 }
 
-// checkSaleKindOf checks what follows from an order's way of payment.
+// checkSaleKindOf checks what follows from how an order was sold.
 func (c *checker) checkSaleKindOf(o *orderRecord, h *holdRecord, details *orderDetails) {
-	worth := details.RemainingMinor + details.Kept.minor()
-	paidBack := details.ManuallyRefunded + details.ManualRefundDue
 	wrong := ""
 	switch {
-	case int(details.Cashier) > len(c.state.events[h.Event].life.Cashiers), details.Cashier != 0 && !o.Kind.ByStaff():
+	case int(details.Cashier) > len(c.state.events[h.Event].life.Cashiers),
+		details.Cashier != 0 && !o.Kind.ByStaff() && details.Links == 0:
 		wrong = "an invalid cashier"
-	case int(details.InvoiceCashier) > len(c.state.events[h.Event].life.Cashiers), details.InvoiceWay > holdfast.ByTransfer,
-		details.InvoiceWay != 0 && (details.InvoiceOpen || o.Kind != holdfast.SoldByInvoice):
-		wrong = "an invalid payment of an invoice"
-	case details.InvoiceOpen && (o.Kind != holdfast.SoldByInvoice || worth == 0 || paidBack != 0):
-		wrong = "an open invoice that cannot be open"
+	case details.Invoiced && o.Kind != holdfast.SoldByInvoice, details.Payments != 0 && !o.Kind.ByStaff():
+		wrong = "payments that it cannot have"
 	case o.Kind == holdfast.SoldComplimentary && details.Quote.TotalMinor != 0:
 		wrong = "a total above 0"
-	case o.Kind.WayAtCounter() != 0 && worth+paidBack != details.Quote.TotalMinor:
-		wrong = "refunds that no cashier has paid out, and that are not due"
 	default:
 		return
 	}

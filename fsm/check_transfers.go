@@ -77,7 +77,7 @@ func (c *checker) checkResale(order uint32, details *orderDetails, index int, t 
 	e := c.state.events[h.Event]
 	c.require(
 		details.Returned.has(index) && !details.Refunded.has(index) && o.State == holdfast.OrderPaid &&
-			(o.Payment != 0 || details.RemainingMinor == 0),
+			c.state.refundsOnline(o),
 		RuleResale,
 		"ticket %d of %s is returned, but has its seat or its refund, or the order is %s",
 		index+1,

@@ -108,11 +108,13 @@ func (m *Machine) emptyHouse(e *event) {
 }
 
 // daysOf returns the days on each of which a ticket enters once; none if it enters once in all.
-func (e *event) daysOf(t *ticketRecord) holdfast.DaySet {
+func (e *event) daysOf(t *ticketRecord) holdfast.DaySet { return e.daysOfSeat(t.Seat) }
+
+func (e *event) daysOfSeat(seat holdfast.SeatIndex) holdfast.DaySet {
 	if len(e.dayEnds) == 0 {
 		return 0
 	}
-	return e.spec.Tiers[e.units.Tier(t.Seat)].DaysOf(len(e.dayEnds))
+	return e.spec.Tiers[e.units.Tier(seat)].DaysOf(len(e.dayEnds))
 }
 
 // isSameVisit reports whether two times are on one day, or the ticket enters only once in all.
@@ -141,7 +143,7 @@ func (s *state) doorTicket(o *orderRecord, details *orderDetails, index int, t *
 	v := s.ticketView(o, details, index, t)
 	e := s.events[h.Event]
 	ref := holdfast.TicketRef{Order: o.Code, Number: v.Number, Event: e.id, Check: h.ID.Order().Check(), Version: v.Version}
-	return v.AtDoor(ref, e.units.Tier(t.Seat), details.InvoiceOpen)
+	return v.AtDoor(ref, e.units.Tier(t.Seat), s.invoiceDue(o, details) > 0)
 }
 
 // findScannedTicket returns the slots of the order and of the ticket with this order code and number, or zeros.
@@ -335,7 +337,8 @@ func (m *Machine) addScanToResult(event holdfast.EventID, id holdfast.ScanID, ou
 		v, _ := m.state.scanView(e, slot)
 		if v.Known {
 			order, _ := m.findScannedTicket(e, v.Ticket)
-			v.InvoiceOpen = m.state.detailsOf(m.state.orders.At(order)).InvoiceOpen
+			o := m.state.orders.At(order)
+			v.InvoiceOpen = m.state.invoiceDue(o, new(m.state.detailsOf(o))) > 0
 		}
 		m.output.result.Scan = &v
 	}
@@ -563,7 +566,7 @@ func (x *scanRecord) read(f *frame.Reader) {
 	x.GivenUp = f.Bool()
 	x.DoorBytes = f.U8()
 	if x.DoorBytes > holdfast.DoorBytesMax || x.Verdict == 0 || x.Verdict == holdfast.ScanInvalid ||
-		x.Verdict > holdfast.ScanMoved {
+		x.Verdict > holdfast.ScanExchanged {
 		f.Fail("a scan with the verdict %d and a door of %d bytes", x.Verdict, x.DoorBytes)
 		x.DoorBytes = 0
 	}

@@ -41,6 +41,12 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 	case !e.paymentRules.Enabled() && repeated && h.State == holdfast.HoldHeld:
 		return holdfast.AttemptOver
 	}
+	isChange := m.isForChange(h.ID)
+	if isChange {
+		if o := m.checkPaymentOfChange(e, h, c); o != holdfast.OK {
+			return o
+		}
+	}
 	var quote eventspec.Quote
 	if e.paymentRules.Enabled() {
 		if quote, o = m.checkAttempt(e, h, c, repeated); o != holdfast.OK {
@@ -48,7 +54,7 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 		}
 	}
 
-	if !repeated && h.State != holdfast.HoldSold { // the sale checks again, with the card
+	if !repeated && !isChange && h.State != holdfast.HoldSold { // the sale checks again, with the card
 		traits := m.traitsOfBuyer(e, h.ID, c.Traits)
 		if o := m.checkTraitsOfHold(e, h, &traits); o != holdfast.OK {
 			return o
@@ -72,6 +78,16 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 		m.setDeadline(slot, max(m.state.clock+clockFromMs(windowMs), m.state.holds.At(slot).Deadline))
 	}
 	return holdfast.OK
+}
+
+// checkPaymentOfChange returns OK if the difference of a change can be paid in this way. The money must be taken at once,
+// because an exchange could not be undone if a capture failed later.
+func (m *Machine) checkPaymentOfChange(e *event, h *holdRecord, c *command.BeginPayment) holdfast.Outcome {
+	plan, outcome := m.planBuyersChange(e, h)
+	if outcome == holdfast.OK && (plan.difference() <= 0 || c.Capture != holdfast.CaptureAutomatic || c.Promo != holdfast.PromoCode{}) {
+		return holdfast.ChangeNotAllowed
+	}
+	return outcome
 }
 
 // cancelPayment ends the current payment attempt at the buyer's request, and reopens the hold until its deadline. The
@@ -152,11 +168,15 @@ func (e *event) smallestCharge() int64 {
 }
 
 // The quote method returns the price of a hold. If the hold is already an order whose charge failed, it returns the
-// amount that is still to be paid.
+// amount that is still to be paid. For a change, that is the difference.
 func (m *Machine) quote(e *event, h *holdRecord, promo *eventspec.Promo) eventspec.Quote {
 	if h.State == holdfast.HoldSold {
 		remaining := m.state.detailsOf(m.state.orders.At(h.Order)).RemainingMinor
 		return eventspec.Quote{SeatsMinor: remaining, TotalMinor: remaining}
+	}
+	if r, ok := m.pendingChangeOf(h.ID); ok {
+		plan, _ := m.planChangeOfHold(e, h, r)
+		return eventspec.Quote{SeatsMinor: max(plan.difference(), 0), TotalMinor: max(plan.difference(), 0)}
 	}
 	return e.paymentRules.Quote(e.basketOf(h), promo)
 }
@@ -208,7 +228,7 @@ func (m *Machine) beginAttempt(e *event, slot uint32, c *command.BeginPayment, q
 	if h.State != holdfast.HoldSold {
 		p.Promo = c.Promo
 	}
-	if p.Capture == holdfast.CaptureAutomatic {
+	if p.Capture == holdfast.CaptureAutomatic && !m.isForChange(h.ID) { // a late payment changes no order
 		p.Seats = putChunks(&m.state.chunks, e.encodeSeats(e.unitsOf(&h, nil)))
 	}
 	payment := m.addPayment(p)

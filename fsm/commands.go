@@ -31,7 +31,8 @@ var handlers = byKind(
 	withHoldInResult(newHandler((*Machine).sell, nil)),
 
 	newHandler((*Machine).staffHold, (*Machine).fillStaffHoldResult),
-	newHandler((*Machine).markInvoicePaid, nil),
+	newHandler((*Machine).recordPayment, nil),
+	newHandler((*Machine).correctPayment, nil),
 	newHandler((*Machine).cancelInvoice, nil),
 
 	newHandler((*Machine).putEvent, (*Machine).fillPutEventResult),
@@ -78,12 +79,14 @@ var handlers = byKind(
 	newHandler((*Machine).markRefunded, (*Machine).fillMarkRefundedResult),
 	newHandler((*Machine).setRestoreEpoch, nil),
 	newHandler((*Machine).subscribe, nil),
+	newHandler((*Machine).setAccount, nil),
 	newHandler((*Machine).putPerson, nil),
 	newHandler((*Machine).correctPerson, nil),
 	newHandler((*Machine).erasePerson, nil),
 	newHandler((*Machine).mailOrder, nil),
 	newHandler((*Machine).reseatOrder, (*Machine).fillReseatResult),
-	newHandler((*Machine).moveTickets, nil),
+	newHandler((*Machine).holdChange, (*Machine).fillHoldChangeResult),
+	newHandler((*Machine).changeOrder, nil),
 	newHandler((*Machine).returnOrder, nil),
 
 	newHandler((*Machine).scan, (*Machine).fillScanResult),

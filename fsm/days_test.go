@@ -28,6 +28,10 @@ type wayToAPlace struct {
 	keepsPlace bool
 }
 
+func firstTicketOf(order holdfast.OrderID) command.OrderChange {
+	return command.OrderChange{Order: order, Tickets: []holdfast.TicketNumber{1}}
+}
+
 var waysToAPlace = []wayToAPlace{
 	{kind: command.KindHold, name: "by quantity", prepare: holding((*festival).byQuantity)},
 	{kind: command.KindHold, name: "by number", prepare: holding((*festival).byNumber)},
@@ -53,13 +57,15 @@ var waysToAPlace = []wayToAPlace{
 		return func() { f.send(&command.StaffHold{Hold: held, Selections: f.byQuantity()}) }
 	}},
 
-	{kind: command.KindFor[command.ReseatOrder](), name: "from Friday", prepare: func(f *festival) func() {
+	{kind: command.KindFor[command.ChangeOrder](), name: "from Friday", prepare: func(f *festival) func() {
 		order := f.buy(ann, friday)
 		return func() {
-			f.send(&command.ReseatOrder{Order: order, From: unitsOf(friday)[:1], To: unitsOf(f.wanted)[:1]})
+			f.send(&command.ReseatOrder{Order: order, From: unitsOf(friday)[:1], To: unitsOf(f.wanted)[:1]}) // is refused
+			held, _ := f.send(&command.StaffHold{Selections: f.byQuantity(), Change: firstTicketOf(order)})
+			f.send(&command.ChangeOrder{Order: order, Hold: held, Waive: true})
 		}
 	}},
-	{kind: command.KindFor[command.MoveTickets](), name: "from another date", prepare: func(f *festival) func() {
+	{kind: command.KindFor[command.ChangeOrder](), name: "from another date", prepare: func(f *festival) func() {
 		otherDate := command.Header{Event: festivalID + 1}
 		spec := f.spec.Clone()
 		spec.Name = "next-year"
@@ -68,10 +74,16 @@ var waysToAPlace = []wayToAPlace{
 		old := f.must(&command.StaffHold{Header: otherDate, Selections: oneOf(friday)})
 		f.must(&command.Sell{Header: otherDate, Hold: old, SaleKind: holdfast.SoldForCash, Amount: ticketPrice})
 		return func() {
-			held, _ := f.send(&command.StaffHold{Selections: f.byQuantity()})
-			f.send(&command.MoveTickets{Header: otherDate, Order: old.Order(), To: held, Tickets: []holdfast.TicketNumber{1}})
+			held, _ := f.send(&command.StaffHold{Selections: f.byQuantity(), Change: firstTicketOf(old.Order())})
+			f.send(&command.ChangeOrder{Order: old.Order(), Hold: held, Waive: true})
 		}
 	}},
+	{kind: command.KindFor[command.HoldChange](), name: "from Friday",
+		edit: func(spec *eventspec.Spec) { spec.Exchanges.Enabled = true },
+		prepare: func(f *festival) func() {
+			order := f.buy(ann, friday)
+			return func() { f.send(&command.HoldChange{Selections: f.byQuantity(), Change: firstTicketOf(order)}) }
+		}},
 
 	{kind: command.KindFor[command.WithdrawReturn](), keepsPlace: true, prepare: func(f *festival) func() {
 		order := f.buy(ann, f.wanted)
@@ -140,12 +152,12 @@ var waysToAPlace = []wayToAPlace{
 }
 
 // takeNoPlace lists the other commands of a shard. They give places back, or concern tickets that have theirs already.
-const takeNoPlace = `extend release begin_payment sell cancel_payment set_price_types mark_invoice_paid cancel_invoice
+const takeNoPlace = `extend release begin_payment sell cancel_payment set_price_types record_payment correct_payment cancel_invoice set_account
 	set_sale put_picture put_codes publish_event postpone_event change_venue cancel_event mail_holders delete_event
 	open_queue join_batch draw start_session advance_queue set_queue leave_queue
 	join_waitlist leave_waitlist claim_offer enter_ballot leave_ballot remind_winners decide_group
 	attach_payment fail_payment dispute report_refunds subscribe retry_effect set_restore_epoch mark_refunded
-	refund mail_order return_order undo_scan give_out_tickets offer_ticket withdraw_offer accept_ticket recall_ticket
+	refund reseat_order mail_order return_order undo_scan give_out_tickets offer_ticket withdraw_offer accept_ticket recall_ticket
 	return_ticket put_person correct_person erase_person move_event hash_state offload_event finish_offload reload_event`
 
 func TestEveryCommandTakesAPlaceOrDoesNot(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 type disputeRecord struct {
 	AmountMinor int64
 	ValueMinor  int64 // the part of a chargeback that was taken from the order's remaining value
+	LinkedMinor int64 // the part that was taken from linked orders
 	ID          holdfast.DisputeID
 	State       holdfast.DisputeState
 	Refundable  bool
@@ -84,12 +85,15 @@ func (m *Machine) dispute(c *command.Dispute) holdfast.Outcome {
 	p := m.editPayment(slot)
 	p.Disputes[at] = disputeRecord{AmountMinor: c.Amount.AmountMinor, ID: c.Dispute, State: c.State,
 		Refundable: c.Refundable && c.State.IsUndecided()}
+	e.problems.disputes.put(slot, p.hasUndecidedDispute())
+	m.sharePayerFacts(p.Order)
 	switch {
 	case p.Effect == 0:
 	case p.refundsWait():
 		m.deadLetter(p.Effect)
 	case before.refundsWait(), c.State == holdfast.DisputeLost: // the chargeback may have made the refund unnecessary
 		m.requeueEffect(p.Effect)
+		m.failIfDisconnected(p.Effect)
 	}
 	if advances {
 		m.announceDispute(&before, slot, m.bookDispute(slot, at, old))
@@ -107,7 +111,12 @@ func (m *Machine) bookDispute(payment uint32, at int, old disputeRecord) change 
 	switch {
 	case d.State == holdfast.DisputeLost:
 		p.ChargedBack += d.AmountMinor
-		d.ValueMinor = m.deductFromPayment(payment, holdfast.LedgerChargeback, d.AmountMinor)
+		taken := m.deductFromPayment(payment, holdfast.LedgerChargeback, d.AmountMinor)
+		d.ValueMinor = taken.remainingMinor
+		d.LinkedMinor = taken.linkedMinor()
+		for _, part := range taken.linked {
+			m.editLink(part.order, m.state.orderID(p.Order)).ChargedBackMinor += part.minor
+		}
 	case old.State == holdfast.DisputeLost:
 		m.reverseChargeback(payment, old)
 		c = changeChargebackReversed.of(0, old.AmountMinor)
@@ -117,31 +126,58 @@ func (m *Machine) bookDispute(payment uint32, at int, old disputeRecord) change 
 	return c
 }
 
-// reverseChargeback records that the bank has returned the money of a lost dispute. The order gets its value back, and
-// the organizer the kept fees and what the bank had taken beyond those. The rest belongs to refunded tickets, and is owed to the buyer.
+// reverseChargeback records that the bank has returned the money of a lost dispute. The orders get their value back, and
+// the organizer what they had kept and what the bank had taken beyond that. The rest belongs to refunded tickets, and is owed
+// to the buyer.
 func (m *Machine) reverseChargeback(payment uint32, lost disputeRecord) {
+	s := &m.state
+	payer := s.payments.At(payment).Order
+	owe := func(order uint32, minor int64) {
+		if minor > 0 {
+			m.storeRefund(payment, s.newProviderRefund(payment, order, minor))
+		}
+	}
+	linked := lost.LinkedMinor
+	for _, order := range m.ordersPaidBy(payer) {
+		minor := min(linked, s.linkTo(s.detailsOf(s.orders.At(order)).Links, s.orderID(payer)).ChargedBackMinor)
+		if minor > 0 {
+			linked -= minor
+			m.editLink(order, s.orderID(payer)).ChargedBackMinor -= minor
+			restored := m.restoreValue(order, minor, minor, minor)
+			m.changeHeld(order, s.orderID(payer), restored)
+			owe(order, minor-restored)
+		}
+	}
+	rest := lost.AmountMinor - lost.LinkedMinor
+	if payer != 0 {
+		rest -= m.restoreValue(payer, rest, lost.ValueMinor, lost.AmountMinor)
+	}
 	p := m.editPayment(payment)
 	p.ChargedBack -= lost.AmountMinor
-	rest := lost.AmountMinor
-	if p.Order != 0 {
-		before := m.state.valueOf(m.state.orders.At(p.Order))
-		after := before
-		restored := min(lost.ValueMinor, before.lines.Total()-before.remaining)
-		after.remaining += restored
-		rest -= restored
-		fees := m.state.keptAndChargedBack(m.state.orders.At(p.Order))
-		fees = fees.part(min(rest, fees.minor()), &after.quote)
-		after.kept = after.kept.plus(fees)
-		rest -= fees.minor()
-		m.setValue(p.Order, &after)
-		m.book(p.Order, m.state.newEntry(holdfast.LedgerChargebackReversed, lost.AmountMinor, &before, &after))
-	}
 	loss := min(rest, p.ChargebackLoss)
 	p.ChargebackLoss -= loss
-	p.Owed += rest - loss
+	offset := m.takeRefunds(payment, s.providerRefunds(payment, refundOffset), rest-loss)
+	m.moveRefunds(payment, offset, refundDue, 0)
+	owe(payer, rest-loss-sumOfRefunds(offset))
 	if rest > loss {
 		m.setPaymentState(payment, holdfast.PaymentCaptured) // it may be PaymentReturned
 	}
+}
+
+// restoreValue gives an order back up to minor of what chargebacks have taken, of which at most remainingMinor goes to its open
+// tickets. It books an entry about bookedMinor, and returns what it has given.
+func (m *Machine) restoreValue(order uint32, minor, remainingMinor, bookedMinor int64) int64 {
+	o := m.state.orders.At(order)
+	before := m.state.valueOf(o)
+	after := before
+	restored := min(remainingMinor, before.lines.Total()-before.remaining)
+	after.remaining += restored
+	kept := m.state.keptAndChargedBack(o)
+	kept = kept.part(min(minor-restored, kept.minor()), &after.quote, feesFirst)
+	after.kept = after.kept.plus(kept)
+	m.setValue(order, &after)
+	m.book(order, m.state.newEntry(holdfast.LedgerChargebackReversed, bookedMinor, &before, &after))
+	return restored + kept.minor()
 }
 
 // keptAndChargedBack returns the kept fees that chargebacks have taken from an order, and not yet given back.
@@ -154,7 +190,7 @@ func (s *state) keptAndChargedBack(o *orderRecord) (fees taxedSums) {
 	return fees
 }
 
-// announceDispute records a change of a payment's dispute for its order, and for the orders on other dates that it has
+// announceDispute records a change of a payment's dispute for its order, and for the linked orders that it has
 // paid for. The end of a dispute is mailed only if it makes the tickets valid again.
 func (m *Machine) announceDispute(before *paymentRecord, payment uint32, c change) {
 	p := *m.state.payments.At(payment)
@@ -177,5 +213,15 @@ func (m *Machine) announceDispute(before *paymentRecord, payment uint32, c chang
 func (m *Machine) fillDisputeResult(c *command.Dispute, o holdfast.Outcome) {
 	if slot := m.findPaymentByRef([]byte(c.Payment)); slot != 0 && o == holdfast.OK {
 		m.addHoldToResult(c.Event, m.state.payments.At(slot).Hold)
+	}
+}
+
+// shareDispute records a change of a dispute for the linked orders that the disputed order has paid for.
+func (m *Machine) shareDispute(payer uint32, kind changeKind) {
+	for _, order := range m.ordersPaidBy(payer) {
+		m.record(order, kind.withoutMail().of(0, 0)) // the payer's buyer has the mail
+		if kind.options&mailsFriends != 0 {
+			m.mailHolders(order, kind.topic, ^ticketSet(0))
+		}
 	}
 }

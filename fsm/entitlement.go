@@ -24,6 +24,7 @@ type ticketPlan struct {
 	code, oldCode   uint32                   // slots of the hold's access code after and before the command; 0: none
 	requested       holdfast.AllocationIndex // the allocation that the command names
 	before          []holdfast.SeatIndex     // the hold's units before the command
+	replaced        []holdfast.SeatIndex     // see seating.Request.Replaced
 	ticketsBefore   uint32
 	skippedTiers    holdfast.TierSet     // tiers that a wish has found too dear
 	steps           int                  // that the plan's searches have taken: see seating.StepsMax
@@ -45,6 +46,7 @@ func (m *Machine) beginPlan(e *event, buyer holdfast.BuyerID, holdSlot, codeSlot
 	p.requested = requested
 	p.oldCode = 0
 	p.before = p.before[:0]
+	p.replaced = nil
 	p.ticketsBefore = 0
 	p.skippedTiers = 0
 	p.steps = 0
@@ -100,7 +102,7 @@ func (m *Machine) planAtAnyPrice(e *event, selections []command.SeatSelection) h
 	}
 	p := &m.plan
 	request := seating.Request{Allocation: m.allocationFor(e, p.requested, p.code), Selections: selections,
-		NoOrphans: e.rules.NoOrphans, CurrentUnits: p.before, SkippedTiers: p.skippedTiers,
+		NoOrphans: e.rules.NoOrphans, CurrentUnits: p.before, Replaced: p.replaced, SkippedTiers: p.skippedTiers,
 		Ordinary: m.allocationFor(e, holdfast.Public, p.code), StepsUsed: p.steps}
 	if p.code != 0 && !(m.chooseCodeSeats(e, p.code, &request) && m.codeAllowsSeats(e, request.Selections)) {
 		return holdfast.SeatRestricted

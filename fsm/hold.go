@@ -121,7 +121,7 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	}
 	slot, lookup := m.findEventHold(e, c.Hold)
 	if lookup == holdfast.OK {
-		lookup = m.checkMayChange(m.state.holds.At(slot), c.Buyer)
+		lookup = m.checkMaySwap(m.state.holds.At(slot), c.Buyer)
 	}
 	codeSlot, outcome := m.checkSwapAccess(e, c, lookup == holdfast.OK, tickets > 0)
 	switch {

@@ -86,6 +86,7 @@ func (m *Machine) endHold(slot uint32, endReason holdfast.Outcome) {
 	from, _ := unitStateFor(h.State)
 
 	m.abandonAttempt(&h)
+	m.endChange(h.ID)
 	if h.UsesCode {
 		m.state.accessCodes.Release(h.ID)
 	}

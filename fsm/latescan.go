@@ -13,7 +13,7 @@ import (
 func (m *Machine) judgeAtItsTime(e *event, x *scanRecord) bool {
 	switch x.Verdict {
 	case holdfast.ScanPassedOn, holdfast.ScanReplaced, holdfast.ScanRefunded, holdfast.ScanUnpaid, holdfast.ScanDisputed,
-		holdfast.ScanCancelled, holdfast.ScanOnResale, holdfast.ScanMoved:
+		holdfast.ScanCancelled, holdfast.ScanOnResale, holdfast.ScanExchanged:
 	default:
 		return false
 	}
@@ -58,7 +58,7 @@ func (s *state) ticketAsOf(o *orderRecord, index int, atMs int64) (version uint3
 		case is(changeInvoiceCancelled):
 			ended = true
 		case !x.Tickets.has(index):
-		case is(changeRefundGranted), is(changeMovedOut):
+		case is(changeRefundGranted), is(changeExchanged):
 			ended = true
 		case is(changeReturned), is(changeReturnWithdrawn):
 			returned = is(changeReturned)

@@ -15,6 +15,7 @@ import (
 type entryRecord struct {
 	AtMs        int64 // wall clock
 	AmountMinor int64 // see holdfast.LedgerEntry
+	UnpaidMinor int64 // the part of AmountMinor that has only lowered an open invoice
 
 	// A sale adds the amounts of Tickets to the revenue, and those of the fee per order if OrderFee is set. Every other
 	// entry subtracts them. Kept and Credit have their own signs: they are added.
@@ -31,24 +32,36 @@ type entryRecord struct {
 // each ticket, a sale and a failed capture for each payment attempt, and a chargeback and its reversal for each dispute.
 const entriesMax = holdfast.LedgerEntriesMax + holdfast.UnitsPerHoldMax + 2*holdfast.AttemptsMax + 2*holdfast.DisputesMax
 
-// taxedSum is a sum of money and the tax that it contains.
-type taxedSum struct{ Minor, TaxMinor int64 }
+// taxedSum is a sum of money and the tax that it contains. FeesMinor and FeeTaxMinor are the parts of the two that are fees.
+type taxedSum struct{ Minor, TaxMinor, FeesMinor, FeeTaxMinor int64 }
 
 func (a taxedSum) plus(b taxedSum) taxedSum {
-	return taxedSum{a.Minor + b.Minor, a.TaxMinor + b.TaxMinor}
+	return taxedSum{a.Minor + b.Minor, a.TaxMinor + b.TaxMinor, a.FeesMinor + b.FeesMinor, a.FeeTaxMinor + b.FeeTaxMinor}
 }
 
-// asFees returns the sum as fees and tax.
-func (a taxedSum) asFees(q *eventspec.Quote) holdfast.Amounts {
-	amounts := q.Tax(a.TaxMinor)
-	amounts.FeesMinor = a.Minor - amounts.TaxMinor
+func (a taxedSum) negated() taxedSum {
+	return taxedSum{-a.Minor, -a.TaxMinor, -a.FeesMinor, -a.FeeTaxMinor}
+}
+
+// fees returns the part of the sum that is fees and their tax.
+func (a taxedSum) fees(q *eventspec.Quote) holdfast.Amounts {
+	amounts := q.Tax(a.FeeTaxMinor)
+	amounts.FeesMinor = a.FeesMinor - amounts.TaxMinor
 	return amounts
 }
 
-// asDiscount returns the sum as discount and tax.
-func (a taxedSum) asDiscount(q *eventspec.Quote) holdfast.Amounts {
-	amounts := q.Tax(a.TaxMinor)
-	amounts.DiscountMinor = a.Minor - amounts.TaxMinor
+// price returns the rest of the sum, as a price and its tax.
+func (a taxedSum) price(q *eventspec.Quote) holdfast.Amounts {
+	amounts := q.Tax(a.TaxMinor - a.FeeTaxMinor)
+	amounts.PriceMinor = a.Minor - a.FeesMinor - amounts.TaxMinor
+	return amounts
+}
+
+// asCredit returns the sum as discount, fees and tax.
+func (a taxedSum) asCredit(q *eventspec.Quote) holdfast.Amounts {
+	amounts := a.price(q).Plus(a.fees(q))
+	amounts.DiscountMinor = amounts.PriceMinor
+	amounts.PriceMinor = 0
 	return amounts
 }
 
@@ -74,22 +87,45 @@ func (a taxedSums) plus(b taxedSums) taxedSums {
 
 func (a taxedSums) minus(b taxedSums) taxedSums {
 	for c := range a {
-		a[c] = a[c].plus(taxedSum{-b[c].Minor, -b[c].TaxMinor})
+		a[c] = a[c].plus(b[c].negated())
 	}
 	return a
 }
 
+// A partOrder says what a part of a sum consists of before anything else: the organizer keeps fees first, and gives prices
+// back first.
+type partOrder bool
+
+const (
+	feesFirst  partOrder = true
+	priceFirst partOrder = false
+)
+
 // part returns a part of the money, spread over the rates in proportion, with the tax in it. The last part of a rate
 // gets all the tax that is left.
-func (a taxedSums) part(minor int64, q *eventspec.Quote) taxedSums {
+func (a taxedSums) part(minor int64, q *eventspec.Quote, order partOrder) taxedSums {
 	var weights [eventspec.TaxClasses]int64
 	for c := range a {
 		weights[c] = a[c].Minor
 	}
 	for c, share := range eventspec.Spread(minor, weights) {
-		if share != a[c].Minor {
-			a[c] = taxedSum{share, min(q.Rates.TaxIn(eventspec.TaxClass(c), share), a[c].TaxMinor)}
+		whole := a[c]
+		if share == whole.Minor {
+			continue
 		}
+		part := taxedSum{Minor: share, TaxMinor: min(q.Rates.TaxIn(eventspec.TaxClass(c), share), whole.TaxMinor)}
+		switch price := whole.Minor - whole.FeesMinor; {
+		case order == feesFirst && share <= whole.FeesMinor:
+			part.FeesMinor = share
+			part.FeeTaxMinor = part.TaxMinor
+		case order == feesFirst:
+			part.FeesMinor = whole.FeesMinor
+			part.FeeTaxMinor = whole.FeeTaxMinor
+		case share > price:
+			part.FeesMinor = share - price
+			part.FeeTaxMinor = part.TaxMinor - (whole.TaxMinor - whole.FeeTaxMinor)
+		}
+		a[c] = part
 	}
 	return a
 }
@@ -103,7 +139,7 @@ type lineSum struct {
 // orderValue is what an order is worth at one moment. The zero value is that of an order without money.
 type orderValue struct {
 	quote     eventspec.Quote
-	open      ticketSet // the tickets that are not refunded
+	open      ticketSet // see openTickets
 	lines     lineSum   // the sum of those tickets and, if there are any, of the fee per order
 	remaining int64     // lines less the credit: money that went back without a ticket
 	kept      taxedSums // what the organizer kept of refunded tickets
@@ -113,7 +149,7 @@ type orderValue struct {
 func (s *state) valueOf(o *orderRecord) orderValue {
 	details := s.detailsOf(o)
 	v := orderValue{quote: details.Quote, remaining: details.RemainingMinor, kept: details.Kept}
-	v.open = s.allTickets(o) &^ details.Refunded &^ (details.Returned &^ details.ForResale &^ details.Moved)
+	v.open = s.openTickets(o)
 	v.lines, _ = s.sumLines(o, &v.quote, v.open, v.open != 0)
 	return v
 }
@@ -126,9 +162,10 @@ func (s *state) sumLines(o *orderRecord, q *eventspec.Quote, tickets ticketSet, 
 	add := func(line eventspec.Line, extra bool) {
 		amounts := q.AmountsOf(line)
 		feeRate := q.Rates.Group(eventspec.TaxOnFees)
-		fee := taxedSum{line.FeeMinor + q.Tax(line.FeeTaxMinor).TaxMinor, line.FeeTaxMinor}
+		feeMinor := line.FeeMinor + q.Tax(line.FeeTaxMinor).TaxMinor
+		fee := taxedSum{feeMinor, line.FeeTaxMinor, feeMinor, line.FeeTaxMinor}
 		price := &sum.taxed[q.Rates.Group(eventspec.TaxClassOf(extra))]
-		*price = price.plus(taxedSum{amounts.Total() - fee.Minor, line.TaxMinor - fee.TaxMinor})
+		*price = price.plus(taxedSum{Minor: amounts.Total() - fee.Minor, TaxMinor: line.TaxMinor - fee.TaxMinor})
 		sum.Amounts = sum.Plus(amounts)
 		fees[feeRate] = fees[feeRate].plus(fee)
 	}
@@ -146,12 +183,12 @@ func (s *state) sumLines(o *orderRecord, q *eventspec.Quote, tickets ticketSet, 
 
 // credit returns the money that went back without a ticket, and is not yet offset against a refunded ticket.
 func (v *orderValue) credit() taxedSums {
-	return v.lines.taxed.part(v.lines.Total()-v.remaining, &v.quote)
+	return v.lines.taxed.part(v.lines.Total()-v.remaining, &v.quote, priceFirst)
 }
 
 // remainingAmounts returns the parts of v.remaining.
 func (v *orderValue) remainingAmounts() holdfast.Amounts {
-	return v.lines.Plus(v.credit().total().asDiscount(&v.quote).Negated())
+	return v.lines.Plus(v.credit().total().asCredit(&v.quote).Negated())
 }
 
 // takeRemaining takes up to minor from the remaining value, and returns how much it took.
@@ -161,10 +198,10 @@ func (v *orderValue) takeRemaining(minor int64) int64 {
 	return minor
 }
 
-// takeKept takes up to minor from the kept fees, and returns how much it took.
+// takeKept takes up to minor from what the organizer has kept, and returns how much it took.
 func (v *orderValue) takeKept(minor int64) int64 {
 	minor = min(minor, v.kept.minor())
-	v.kept = v.kept.minus(v.kept.part(minor, &v.quote))
+	v.kept = v.kept.minus(v.kept.part(minor, &v.quote, priceFirst))
 	return minor
 }
 
@@ -177,19 +214,19 @@ func (s *state) newEntry(kind holdfast.LedgerEntryKind, minor int64, before, aft
 	}
 }
 
-// setValue stores an order's new value. An invoice stays open only while something is left to pay.
+// setValue stores an order's new value.
 func (m *Machine) setValue(order uint32, v *orderValue) {
 	details := m.editDetails(order)
 	details.RemainingMinor = v.remaining
 	details.Kept = v.kept
-	details.InvoiceOpen = details.InvoiceOpen && v.remaining+v.kept.minor() > 0
+	m.updateAttention(order)
 }
 
 // book adds an entry to an order's ledger, and gives it a receipt or credit note if it moves money. It leaves out an
-// entry that changes no revenue if the ledger is full, except the payment of an invoice, which comes once.
+// entry that changes no revenue if the ledger is full.
 func (m *Machine) book(order uint32, entry entryRecord) {
 	changesRevenue := entry.Tickets != 0 || entry.Kept != taxedSums{} || entry.Credit != taxedSums{}
-	if !changesRevenue && entry.Kind != holdfast.LedgerInvoicePaid && m.state.isLedgerFull(m.state.orders.At(order)) {
+	if !changesRevenue && m.state.isLedgerFull(m.state.orders.At(order)) {
 		return
 	}
 	details := m.editDetails(order)
@@ -213,7 +250,10 @@ func (s *state) sumsOf(o *orderRecord, q *eventspec.Quote, entry *entryRecord) t
 	for c, minor := range entry.Rounding {
 		sums[c].TaxMinor += int64(minor)
 	}
-	return sums.plus(entry.Kept).plus(entry.Credit)
+	for c, sum := range sums.plus(entry.Kept).plus(entry.Credit) {
+		sums[c] = taxedSum{Minor: sum.Minor, TaxMinor: sum.TaxMinor}
+	}
+	return sums
 }
 
 // roundTax makes the tax of a credit note differ from its net times its rate by less than a whole unit of the
@@ -315,13 +355,21 @@ func (s *state) entryParts(o *orderRecord, q *eventspec.Quote, entry *entryRecor
 		add(holdfast.PartOrderFee, q.Rates[eventspec.TaxOnFees], amounts)
 	}
 	for c, kept := range entry.Kept {
-		add(holdfast.PartKeptFees, q.Rates[c], kept.asFees(q))
+		add(holdfast.PartKeptFees, q.Rates[c], kept.fees(q))
+		add(holdfast.PartKeptPrice, q.Rates[c], kept.price(q))
+	}
+	creditKind := holdfast.PartCredit
+	if entry.Kind == holdfast.LedgerChargeback || entry.Kind == holdfast.LedgerChargebackReversed {
+		creditKind = holdfast.PartChargeback
 	}
 	for c, credit := range entry.Credit {
-		add(holdfast.PartCredit, q.Rates[c], credit.asDiscount(q))
+		if amounts := credit.asCredit(q); amounts != (holdfast.Amounts{}) {
+			parts = append(parts, holdfast.LedgerPart{Kind: creditKind, Amounts: amounts, TaxBps: q.Rates[c],
+				FeeTaxMinor: credit.FeeTaxMinor})
+		}
 	}
 	for c, minor := range entry.Rounding {
-		add(holdfast.PartRounding, q.Rates[c], taxedSum{TaxMinor: int64(minor)}.asFees(q))
+		add(holdfast.PartRounding, q.Rates[c], taxedSum{TaxMinor: int64(minor)}.price(q))
 	}
 	return parts
 }

@@ -39,13 +39,13 @@ func (s *shard) mustRefund(want int64, c *command.Refund) {
 	s.Helper()
 	c.Event = theEvent
 	c.Reason = max(c.Reason, holdfast.RefundBuyer)
-	preview, _ := s.m.PreviewRefund(c)
-	before := s.orderOf(c.Order).Ledger
+	preview := s.m.PreviewRefund(c)
+	before := s.orderOf(c.Order).Balance
 	s.must(holdfast.OK, c)
 	o := s.orderOf(c.Order)
 	entry := o.Entries[len(o.Entries)-1]
 	equal(s, "booked refund", entry.AmountMinor, want)
-	equal(s, "refund in the payment's books", o.Ledger.Owed+o.Ledger.Refunded-before.Owed-before.Refunded, want)
+	equal(s, "refund in the balance", o.Balance.OwedMinor()+o.Balance.RefundedMinor-before.OwedMinor()-before.RefundedMinor, want)
 	preview.Entry.At = entry.At
 	preview.Entry.Receipt = entry.Receipt
 	if !reflect.DeepEqual(preview.Entry, entry) {
@@ -290,10 +290,10 @@ func TestTicketsCanBeRefundedForAnyAmount(t *testing.T) {
 	s.mustRefund(3000, half)
 	s.mustRefund(7600, more)
 	s.mustHaveLedger(order, "sale 14500, #1 6000/1000, #2 4000/667, #3 4000/667, order_fee 500/83",
-		"refund 3000, #1 -6000/-1000, kept_fees 3000/500",
-		"refund 7600, #2 -4000/-667, kept_fees -3000/-500, credit -600/-100")
+		"refund 3000, #1 -6000/-1000, kept_fees 1000/167, kept_price 2000/333",
+		"refund 7600, #2 -4000/-667, kept_fees -1000/-167, kept_price -2000/-333, credit -600/-100")
 	equal(t, "amounts of the second refund", s.orderOf(order).Entries[2].Amounts(),
-		holdfast.Amounts{PriceMinor: -3000, DiscountMinor: -600, FeesMinor: -4000, TaxIncludedMinor: -1267})
+		holdfast.Amounts{PriceMinor: -5000, DiscountMinor: -600, FeesMinor: -2000, TaxIncludedMinor: -1267})
 
 	dinars := newCheckout(t, func(spec *eventspec.Spec) { spec.Currency = "kwd" })
 	odd := goodwill(dinars.paidOrder("pi", 0), 15)
@@ -320,7 +320,7 @@ func TestDisputesAndFailuresAreInTheLedger(t *testing.T) {
 	s.must(holdfast.OK, &command.Dispute{Payment: "pi", Dispute: 2, State: holdfast.DisputeLost, Amount: eur(8400)})
 	s.mustHaveLedger(order, saleOfTwo, "refund 3600, #2 -4800/-800, kept_fees 1200/200", "refund_failed 3600",
 		"refund_failed 600", "dispute_opened 8400", "dispute_won 8400",
-		"chargeback 8400, kept_fees -600/-100, credit -7800/-1300")
+		"chargeback 8400, kept_fees -600/-100, chargeback -7800/-1300")
 }
 
 func TestFailedCaptureIsReversedAndPaidAgain(t *testing.T) {
@@ -430,7 +430,7 @@ func TestMessagesSayWhichTicketsWereRefunded(t *testing.T) {
 	}
 	want("notify [2] 3600, refund [2] 3600, notify [1] 6000, notify [4] 3600") // granted, and not paid yet
 	want("receipt [2] 3600, notify [2] 3600, refund [1 4] 9600")
-	want("receipt [1 4] 9600, notify [1 4] 9600")
+	want("receipt [1] 6000, notify [1] 6000, receipt [4] 3600, notify [4] 3600")
 	s.must(holdfast.OK, goodwill(order, 100))
 	want("notify [] 100, refund [] 100")
 	want("receipt [] 100, notify [] 100")
@@ -474,10 +474,10 @@ func TestInvoicedOrdersHaveALedgerToo(t *testing.T) {
 	byHand = goodwill(order, 1200)
 	byHand.ManualReference = "cash"
 	s.mustRefund(1200, byHand)
-	equal(t, "owed", s.orderOf(order).Ledger.Owed, 7800)
+	equal(t, "owed", s.orderOf(order).Balance.RefundDueMinor, 7800)
 	s.must(holdfast.OK, &command.MailOrder{Order: order, MailHash: holdfast.MailHash{1}})
 	s.finishEffects()
-	s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundOrganizer, ManualReference: "cash"})
+	s.must(holdfast.OK, &command.MarkRefunded{Order: order, Refund: 2, Reference: "cash"})
 	mail := s.m.Effects(1, 1)[0]
 	equal(t, "the mail is about", fmt.Sprint(mail.Tickets, mail.Amount.AmountMinor), "[1] 7800")
 }
@@ -553,14 +553,13 @@ func TestCheckFindsEveryInjectedPriceFault(t *testing.T) {
 		{"other seats", func(m *Machine) { ticket(m).Seat = 5 }},
 		{"other seats", func(m *Machine) { m.editDetails(1).Returned = 0b11 }},
 		{"are refunded", func(m *Machine) { m.editDetails(1).Refunded |= 0b100 }},
-		{"are refunded", func(m *Machine) { m.editDetails(1).RefundUnsent = 0b01 }},
 		{"are stored", func(m *Machine) { m.state.tickets.Add(ticketRecord{}) }},
 		{"are stored", func(m *Machine) { m.state.entries.Add(entryRecord{}) }},
 		{"remaining of", func(m *Machine) { m.editDetails(1).RemainingMinor++ }},
 		{"whose parts", func(m *Machine) { refund(m).AmountMinor++ }},
 		{"order of time", func(m *Machine) { refund(m).AtMs++ }},
 		{"it is worth", func(m *Machine) { refund(m).Kept[0].TaxMinor++ }},
-		{"its payment has", func(m *Machine) { m.state.payments.Edit(1).Owed++ }},
+		{"its payment has", func(m *Machine) { firstRefund(m, 1).AmountMinor++ }},
 		{"its payment has", func(m *Machine) { m.bookNote(1, holdfast.LedgerChargeback, 1) }},
 		{"does not lead to", func(m *Machine) { m.state.orders.Edit(1).Code++ }},
 		{"codes in the index", func(m *Machine) { m.orderByCode = container.Index{} }},
@@ -616,4 +615,14 @@ func TestGoodwillOnAnOpenInvoiceIsMailed(t *testing.T) {
 		MailHash: holdfast.MailHash{1}})
 	s.must(holdfast.OK, &command.Refund{Order: hold.Order(), Reason: holdfast.RefundBuyer, NoTickets: true, Amount: eur(1000)})
 	equal(t, "mails", len(s.mailsFor(holdfast.NotificationRefunded)), 1)
+}
+
+// firstRefund returns a refund from a payment, for a test to damage.
+func firstRefund(m *Machine, payment uint32) *refundRecord {
+	p := m.state.payments.At(payment)
+	list := p.Refunds
+	if p.Order != 0 {
+		list = m.state.detailsOf(m.state.orders.At(p.Order)).Refunds
+	}
+	return m.state.refunds.Edit(list, func(*refundRecord) bool { return true })
 }

@@ -32,8 +32,8 @@ type eventLife struct {
 	// Receipts is the number of receipts and credit notes that it has issued. Letterheads are sorted by First.
 	Receipts    uint32       `cbor:"13,keyasint,omitzero"`
 	Letterheads []letterhead `cbor:"14,keyasint,omitempty"`
-	// Moves links orders to those of other dates. It is sorted by order, and then by age: see movetickets.go.
-	Moves []dateMove `cbor:"16,keyasint,omitempty"`
+	// LinksToOtherDates is true once one of its orders has a link to an order of another date: see orderlinks.go.
+	LinksToOtherDates bool `cbor:"16,keyasint,omitzero"`
 	// FirstDate is the event with which the show began; 0 if that is this one.
 	FirstDate holdfast.EventID `cbor:"17,keyasint,omitzero"`
 	// ReloadedMs is the wall clock at which the event came back from a cold file; 0 if its sale has opened since.
@@ -65,7 +65,7 @@ type eventLife struct {
 
 // lifeBytesMax limits an encoded eventLife. A remembered seat has up to four names.
 const lifeBytesMax = keptOffMax*(4*holdfast.LabelBytesMax+32) + cashiersMax*(command.AuthorBytesMax+2) +
-	letterheadsMax*letterheadBytesMax + dateMovesMax*dateMoveBytesMax + wordsBytesMax + mailedBytesMax + decisionsBytesMax + 1<<20
+	letterheadsMax*letterheadBytesMax + wordsBytesMax + mailedBytesMax + decisionsBytesMax + 1<<20
 
 func (l *eventLife) write(f *frame.Writer) {
 	packed := codec.Append(nil, l)
@@ -95,7 +95,7 @@ func (l *eventLife) read(f *frame.Reader) {
 func (l *eventLife) withinLimits() bool {
 	return len(l.Postponements) <= postponementsMax+1 && len(l.Allocated)+len(l.RemovedBlocks) <= keptOffMax &&
 		len(l.Refusals) <= refusalsMax && len(l.Cashiers) <= cashiersMax && len(l.Letterheads) <= letterheadsMax &&
-		len(l.Moves) <= dateMovesMax && l.messagesWithinLimits() && l.hasValidDecisions()
+		l.messagesWithinLimits() && l.hasValidDecisions()
 }
 
 // liveEvent returns the event with this id; nil if the shard does not have it, or if it is deleted.

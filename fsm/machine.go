@@ -95,10 +95,11 @@ type Machine struct {
 	paymentByProviderPaymentID container.Index
 	paymentByAttempt           container.Index // by hold and attempt number
 	effectByID                 container.Index
-	promoByCode                container.Index       // by event and promotion code
-	orderByTransfer            container.Index       // by the id of a transfer
-	personByHold               container.Index       // the personal data of a hold or order
-	resales                    map[resaleSeat]uint32 // the order that has returned a seat, and waits for its refund
+	promoByCode                container.Index            // by event and promotion code
+	orderByTransfer            container.Index            // by the id of a transfer
+	personByHold               container.Index            // the personal data of a hold or order
+	pendingChanges             map[holdfast.HoldID]uint32 // the order that a hold changes
+	resales                    map[resaleSeat]uint32      // the order that has returned a seat, and waits for its refund
 
 	// Timers and counters. They are rebuilt from the state when a snapshot is loaded.
 	holdTimers      container.Wheel         // the deadlines of holds, by slot

@@ -16,7 +16,8 @@ func (m *Machine) hasAddress(o *orderRecord) bool {
 }
 
 // mailOrder adds an email about the order's current state to the outbox. If the command has a new email address, the
-// order's address is replaced with it, and the previous address gets a notice.
+// address of the order and its linked orders is replaced with it,
+// and the previous address gets a notice.
 func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 	e, slot, outcome := m.findOrder(c.Event, c.Order)
 	if outcome != holdfast.OK {
@@ -28,23 +29,35 @@ func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 		return holdfast.OrderWithoutMail
 	}
 
-	if c.MailHash != (holdfast.MailHash{}) && c.MailHash != m.state.detailsOf(o).MailHash {
-		m.changeBuyersAddress(e, order, c.MailHash)
+	var alsoMailed []uint32 // their codes change too
+	if old := m.state.detailsOf(o).MailHash; c.MailHash != (holdfast.MailHash{}) && c.MailHash != old {
+		m.changeBuyersAddress(order, c.MailHash)
+		if old != (holdfast.MailHash{}) {
+			m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: order, Event: e.index,
+				Reason: holdfast.NotificationAddressChanged, State: holdfast.EffectPending})
+		}
+		for _, linked := range m.linkedOrders(order) {
+			if m.state.detailsOf(m.state.orders.At(linked)).MailHash != old {
+				continue
+			}
+			m.changeBuyersAddress(linked, c.MailHash)
+			if m.state.openTickets(m.state.orders.At(linked)) != 0 {
+				alsoMailed = append(alsoMailed, linked)
+			}
+		}
 	}
-	m.addHistory(order, historyRecord{Kind: holdfast.HistoryMailRequested})
-	reason := m.state.reasonToMailAgain(e, m.state.orders.At(order))
-	m.addEffect(effectRecord{
-		Kind:   holdfast.EffectReceipt,
-		Order:  order,
-		Event:  e.index,
-		Reason: reason,
-		State:  holdfast.EffectPending,
-	})
+	for _, mailed := range append(alsoMailed, order) {
+		m.addHistory(mailed, historyRecord{Kind: holdfast.HistoryMailRequested})
+		date := m.state.eventOf(m.state.orders.At(mailed))
+		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: mailed, Event: date.index,
+			Reason: m.state.reasonToMailAgain(date, m.state.orders.At(mailed)), State: holdfast.EffectPending})
+	}
 	return holdfast.OK
 }
 
-// changeBuyersAddress gives an order another address. If it had one, its links and codes end, and that address is told.
-func (m *Machine) changeBuyersAddress(e *event, order uint32, mail holdfast.MailHash) {
+// changeBuyersAddress gives an order another address. If it had one, its links and codes end.
+func (m *Machine) changeBuyersAddress(order uint32, mail holdfast.MailHash) {
+	m.releasePendingChange(order) // its hold may have the old address
 	corrected := m.hasAddress(m.state.orders.At(order))
 	m.setMailHash(order, mail)
 	var reissued ticketSet
@@ -53,10 +66,6 @@ func (m *Machine) changeBuyersAddress(e *event, order uint32, mail holdfast.Mail
 		reissued = m.reissueTickets(order)
 	}
 	m.record(order, changeAddress.of(reissued, 0))
-	if corrected {
-		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: order, Event: e.index,
-			Reason: holdfast.NotificationAddressChanged, State: holdfast.EffectPending})
-	}
 }
 
 // reasonToMailAgain returns the mail that describes an order as it is now.
@@ -68,7 +77,7 @@ func (s *state) reasonToMailAgain(e *event, o *orderRecord) holdfast.Notificatio
 		return holdfast.NotificationDisputeLost
 	case s.isDisputed(o):
 		return holdfast.NotificationDisputed
-	case o.State == holdfast.OrderPaid && s.detailsOf(o).InvoiceOpen:
+	case o.State == holdfast.OrderPaid && s.invoiceDue(o, new(s.detailsOf(o))) > 0:
 		return holdfast.NotificationInvoiced
 	}
 	return mailReasons[o.State]
@@ -80,5 +89,6 @@ var mailReasons = map[holdfast.OrderState]holdfast.NotificationReason{
 	holdfast.OrderPaid:      holdfast.NotificationPaid,
 	holdfast.OrderUnpaid:    holdfast.NotificationUnpaid,
 	holdfast.OrderRefunded:  holdfast.NotificationRefunded,
+	holdfast.OrderExchanged: holdfast.NotificationExchanged,
 	holdfast.OrderCancelled: holdfast.NotificationCancelled,
 }

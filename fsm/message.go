@@ -72,7 +72,7 @@ func (s *state) holdersOf(o *orderRecord) iter.Seq2[holdfast.MailHash, *transfer
 			return address != holdfast.MailHash{} && s.persons.Has(person) && s.persons.At(person).Hold == id
 		}
 		details := s.detailsOf(o)
-		held := s.ownTickets(o) &^ details.ForResale
+		held := s.openTickets(o) &^ details.ForResale
 		buyerHolds := held&^s.passedOn(&details) != 0
 		if buyerHolds && isKnown(details.MailHash, o.Person, s.holds.At(o.Hold).ID) && !yield(details.MailHash, nil) {
 			return

@@ -107,14 +107,7 @@ func (m *Machine) extractEvent(e *event, to holdfast.ShardID, audit auditlog.Log
 func (m *Machine) dropEvents(dropped ...*event) {
 	old := m.state
 	others := slices.DeleteFunc(slices.Clone(old.events), func(e *event) bool { return slices.Contains(dropped, e) })
-	m.state = old.withoutEvents()
-	m.state.pausedAfterRestore = old.pausedAfterRestore
-	m.state.audit = old.audit
-	m.state.moves = old.moves
-	m.state.subscribers = old.subscribers
-	m.state.cold = old.cold
-	m.state.orderIndex = old.orderIndex
-	m.state.shows = old.shows
+	m.state.eventRecords = newEventRecords()
 	m.state.requestOutcomes.SetSeed(m.hashSeed)
 	m.state.accessCodes.SetSeed(m.hashSeed)
 	m.state.takeEvents(&old, others...)
@@ -195,6 +188,7 @@ func (m *Machine) adoptEvent(from *Machine, id holdfast.EventID) {
 	from.state.wallMs = m.state.wallMs
 	from.state.restoreEpoch = m.state.restoreEpoch
 	from.state.subscribers = m.state.subscribers
+	from.state.disconnected = m.state.disconnected
 	from.state.lastEffectID = m.state.lastEffectID
 	from.state.orderIndex.LastChange = m.state.orderIndex.LastChange
 	from.changeBeforeEntry = m.state.orderIndex.LastChange
@@ -299,7 +293,7 @@ func (m *Machine) refuseIfMoved(cmd []byte) (refused bool) {
 	return true
 }
 
-// withoutEvents returns a new state with the shard-wide fields of s, but without any events or their records.
+// withoutEvents returns a new state with only those shard-wide fields of s that an export needs.
 func (s *state) withoutEvents() state {
 	return state{
 		index:           s.index,
@@ -310,7 +304,7 @@ func (s *state) withoutEvents() state {
 		clusterVersion:  s.clusterVersion,
 		commandOutcomes: s.commandOutcomes,
 		endedHolds:      s.endedHolds,
-		requestOutcomes: dedup.NewRequests(),
+		eventRecords:    newEventRecords(),
 	}
 }
 
@@ -433,7 +427,18 @@ func (c *eventCopy) copyOrderParts(o *orderRecord) {
 	for _, x := range history {
 		c.to.appendHistory(&details, *x)
 	}
+	details.Refunds = c.copyRefunds(details.Refunds)
+	details.Payments = c.to.manualPayments.Add(c.from.manualPayments.Values(details.Payments))
+	details.Links = c.to.links.Add(c.from.links.Values(details.Links))
 	o.Details = c.to.orderDetails.Add(details)
+}
+
+func (c *eventCopy) copyRefunds(list container.Chain) container.Chain {
+	refunds := c.from.refunds.Values(list)
+	for i := range refunds {
+		refunds[i].Effect = c.effects[refunds[i].Effect]
+	}
+	return c.to.refunds.Add(refunds)
 }
 
 // firstOrderFrom translates an index in the source shard's order table to one in the target's. It returns the new index
@@ -451,15 +456,9 @@ func (c *eventCopy) linkPayments() {
 	for p := range container.EditEach(&c.to.payments, c.payments) {
 		p.Order = c.orders[p.Order]
 		p.Effect = c.effects[p.Effect]
+		p.Refunds = c.copyRefunds(p.Refunds)
 		if p.Seats != 0 {
 			p.Seats = putChunks(&c.to.chunks, readChunks(&c.from.chunks, p.Seats, 4*int(p.SeatCount), nil))
-		}
-	}
-	for _, r := range c.from.manualRefunds {
-		r.Payment = c.payments[r.Payment]
-		r.Order = c.orders[r.Order]
-		if r.Payment != 0 || r.Order != 0 {
-			c.to.manualRefunds = append(c.to.manualRefunds, r)
 		}
 	}
 }

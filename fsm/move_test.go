@@ -206,16 +206,16 @@ func TestMoveRefusesDamagedData(t *testing.T) {
 	s.must(holdfast.EventConflict, &command.MoveEvent{Step: command.MoveImport, MoveNumber: 1, To: 3})
 }
 
-// Moving an event rebuilds the shard's whole state, so any field that move.go does not copy is silently lost. This test
-// fails when a field is added, as a reminder to handle it there.
+// Moving an event rebuilds the shard's eventRecords, so any field of those that move.go does not copy is silently lost. This
+// test fails when a field is added, as a reminder to handle it there.
 func TestMoveKnowsEveryFieldOfTheState(t *testing.T) {
 	known := strings.Fields(`
-		index clock wallMs restoreEpoch pausedAfterRestore lastEffectID commandOutcomes endedHolds moves cold buyerSweepCursor paymentSweepCursor effectSweepCursor
-		pictures events holds orders orderDetails tickets entries transfers history buyers waitlist payments effects promos accessCodes persons manualRefunds chunks
-		requestOutcomes audit clusterVersion shows paymentLists effectLists orderIndex subscribers`)
-	for field := range reflect.TypeFor[state]().Fields() {
+		events pictures holds orders orderDetails tickets entries transfers history refunds manualPayments links
+		buyers waitlist payments effects promos accessCodes persons chunks requestOutcomes paymentLists effectLists
+		buyerSweepCursor paymentSweepCursor effectSweepCursor`)
+	for field := range reflect.TypeFor[eventRecords]().Fields() {
 		if !slices.Contains(known, field.Name) {
-			t.Errorf("state.%s is new: copy it in takeEvents or withoutEvents, then list it here", field.Name)
+			t.Errorf("state.%s is new: copy it in takeEvents, then list it here", field.Name)
 		}
 	}
 }

@@ -38,6 +38,7 @@ type ColdEvent struct {
 	OffloadedMs int64 // wall clock of the OffloadEvent command
 	closedMs    int64 // wall clock since which the sale is known to be closed
 	indexed     indexedEvent
+	problems    coldProblems
 	show        eventspec.ShowKey // zero for a deleted draft
 	firstDate   holdfast.EventID  // see eventLife
 }
@@ -134,6 +135,7 @@ func (m *Machine) offloadEvent(c *command.OffloadEvent) holdfast.Outcome {
 	}
 	cold.Listing = e.listing()
 	cold.Performers = ""
+	cold.problems = e.problems.cold()
 	cold.indexed = m.state.indexForOffload(e)
 	cold.Data = m.extractEvent(e, m.shard, auditlog.Log{})
 	cold.Hash = sha256.Sum256(cold.Data)
@@ -288,6 +290,7 @@ type SharedView struct {
 	restoreEpoch       holdfast.RestoreEpoch
 	pausedAfterRestore bool
 	shows              showTable
+	disconnected       []string
 }
 
 // SharedView returns a value that later entries do not change.
@@ -297,6 +300,7 @@ func (m *Machine) SharedView() SharedView {
 		m.state.restoreEpoch,
 		m.state.pausedAfterRestore,
 		m.state.shows,
+		m.state.disconnected,
 	}
 }
 
@@ -307,6 +311,7 @@ func (m *Machine) ShareView(v SharedView) {
 	s.restoreEpoch = v.restoreEpoch
 	s.pausedAfterRestore = v.pausedAfterRestore
 	s.shows = v.shows
+	s.disconnected = v.disconnected
 }
 
 // refuseIfOffloaded refuses a command that needs an offloaded event, and asks for a reload. The outcome is not
@@ -365,6 +370,9 @@ func (t coldEvents) write(f *frame.Writer) {
 			f.Long([]byte(name))
 		}
 		c.indexed.write(f)
+		f.U32(c.problems.refundsDue)
+		f.U32(c.problems.openInvoices)
+		f.U64(uint64(c.problems.invoicesDueMs))
 	}
 }
 
@@ -390,6 +398,7 @@ func (s *state) readColdEvents(f *frame.Reader) {
 			*name = string(f.Long(f.Count("bytes of a name", eventspec.DetailBytesMax)))
 		}
 		c.indexed.read(f)
+		c.problems = coldProblems{refundsDue: f.U32(), openInvoices: f.U32(), invoicesDueMs: int64(f.U64())}
 		if c.Event == 0 || len(s.cold) > 0 && s.cold[len(s.cold)-1].Event >= c.Event {
 			f.Fail("the offloaded %s is invalid or out of order", c.Event)
 		}

@@ -12,6 +12,7 @@ import "github.com/holdfast-db/holdfast/fsm/holdfast"
 //	unpaid     the capture has failed for good; the seats stay sold until a deadline, so that the buyer can pay again
 //	cancelled  the order was never paid, and its seats are free again
 //	refunded   no valid ticket is left
+//	exchanged  no valid ticket is left, and linked orders replace some
 
 // findOrder looks up an order and its event. The result slot is an index into state.holds, because a hold keeps its
 // record there after it becomes an order.
@@ -28,21 +29,20 @@ func (m *Machine) findOrder(id holdfast.EventID, order holdfast.OrderID) (e *eve
 // markUnpaid runs when the capture of an order's payment has failed permanently. It suspends the tickets and gives the
 // buyer a deadline to pay again. Pending refunds are dropped, since no money was taken.
 func (m *Machine) markUnpaid(payment uint32) {
+	m.moveRefunds(payment, m.state.providerRefunds(payment, refundDue), refundVoid, 0)
 	p := m.state.payments.Edit(payment)
 	order := p.Order
 	p.Order = 0
-	p.Owed = 0
 	m.requireBalance(payment)
 	value := m.state.valueOf(m.state.orders.At(order))
 	m.book(order, m.state.newEntry(holdfast.LedgerCaptureFailed, p.Quote.TotalMinor, &value, &orderValue{}))
 	failed := changeCaptureFailed.of(value.open, p.Quote.TotalMinor)
 	details := m.editDetails(order)
 	details.Kept = taxedSums{}
-	details.RefundUnsent = 0
 
 	o := m.state.orders.Edit(order)
 	o.Payment = 0
-	if m.unrefundedUnits(o) == 0 {
+	if m.state.openTickets(o) == 0 {
 		o.State = holdfast.OrderRefunded
 		m.removePromoUse(payment)
 		m.noteResalesOf(order)
@@ -127,4 +127,33 @@ func (m *Machine) returnSeats(slot uint32, tickets ticketSet) {
 		changed.FirstUnit = kept[0]
 	}
 	m.state.buyers.Edit(h.Buyer).Tickets -= e.units.TicketsAmong(released)
+}
+
+// updateEndedOrder updates the state of an order that has lost tickets. slot is that of its hold.
+func (m *Machine) updateEndedOrder(slot uint32) {
+	h := *m.state.holds.At(slot)
+	o := m.state.orders.Edit(h.Order)
+	switch hasTickets := m.state.openTickets(o) != 0; {
+	case o.State == holdfast.OrderUnpaid && hasTickets:
+		m.voidOutdatedAttempt(&h)
+	case o.State == holdfast.OrderUnpaid:
+		o.State = holdfast.OrderRefunded
+		m.abandonAttempt(&h)
+		m.noteResalesOf(h.Order)
+		m.holdTimers.Remove(slot)
+		m.state.holds.Edit(slot).Deadline = 0
+	case o.State != holdfast.OrderPaid, hasTickets:
+	case m.state.detailsOf(o).Exchanged != 0:
+		o.State = holdfast.OrderExchanged
+	default:
+		o.State = holdfast.OrderRefunded
+	}
+}
+
+// voidOutdatedAttempt cancels any payment that is in progress for an unpaid order. It is called after a refund has
+// changed the amount due.
+func (m *Machine) voidOutdatedAttempt(h *holdRecord) {
+	if slot := m.currentPayment(h); slot != 0 && m.state.payments.At(slot).isOpen() {
+		m.voidAttempt(slot)
+	}
 }

@@ -17,7 +17,7 @@ import (
 // A payment has at most one active effect, not counting earlier refunds that are pending at the bank. Due effects are
 // kept in a priority queue and delayed ones in a timing wheel, so a large outbox hardly slows down Apply.
 
-// enqueueEffect adds an effect for a payment, such as a capture or refund, to the outbox.
+// enqueueEffect adds an effect for a payment, such as a capture, to the outbox. For refunds see enqueueRefund.
 func (m *Machine) enqueueEffect(payment uint32, kind holdfast.EffectKind, urgent bool) uint32 {
 	p := m.editPayment(payment)
 	invariant.Require(p.Effect == 0, "a payment has two outstanding effects")
@@ -29,17 +29,9 @@ func (m *Machine) enqueueEffect(payment uint32, kind holdfast.EffectKind, urgent
 		BlocksSeats: urgent,
 		State:       holdfast.EffectPending,
 	}
-	switch kind {
-	case holdfast.EffectCapture:
+	if kind == holdfast.EffectCapture {
 		effect.Amount = p.Quote.TotalMinor
 		effect.DeadlineMs = m.state.wallMs + captureWithinMs
-	case holdfast.EffectRefund:
-		effect.Amount = p.Owed - p.EarlierRefunds
-		if p.Order != 0 {
-			details := m.editDetails(p.Order)
-			effect.Tickets = details.RefundUnsent
-			details.RefundUnsent = 0
-		}
 	}
 	p.Effect = m.addEffect(effect)
 	return p.Effect
@@ -85,12 +77,8 @@ func (m *Machine) dropEffect(slot uint32) {
 	}
 	effect := *m.state.effects.At(slot)
 	m.unscheduleEffect(slot)
-	if effect.Payment != 0 {
-		if p := m.state.payments.Edit(effect.Payment); p.Effect == slot {
-			p.Effect = 0
-		} else {
-			p.EarlierRefunds -= effect.Amount
-		}
+	if effect.Payment != 0 && m.state.payments.At(effect.Payment).Effect == slot {
+		m.state.payments.Edit(effect.Payment).Effect = 0
 	}
 	m.effectByID.Remove(m.hashEffect(effect.ID), slot)
 	m.state.effectLists.Remove(&m.state.events[effect.Event].effects, slot)
@@ -111,12 +99,10 @@ func (m *Machine) hashEffect(id holdfast.EffectID) uint64 {
 func (m *Machine) scheduleEffect(slot uint32) {
 	effect := m.state.effects.At(slot)
 	m.countLostMail(effect, +1)
+	m.state.events[effect.Event].problems.putEffect(slot, effect, effect.isStuck())
 	switch {
 	case effect.State == holdfast.EffectDeadLettered:
 		m.deadLetterCount++
-		if effect.Kind == holdfast.EffectRefund {
-			m.state.payments.Edit(effect.Payment).FailedRefunds += effect.Amount
-		}
 	case effect.NotBefore > m.state.clock:
 		m.delayedEffects.Add(slot, effect.NotBefore)
 	default:
@@ -130,14 +116,15 @@ func (m *Machine) scheduleEffect(slot uint32) {
 func (m *Machine) unscheduleEffect(slot uint32) {
 	if effect := m.state.effects.At(slot); effect.Kind == holdfast.EffectRefund {
 		m.orderChanged(m.state.payments.At(effect.Payment).Order)
+		for _, r := range m.state.refundsIn(slot) {
+			m.orderChanged(m.orderSlot(r.Order))
+		}
 	}
+	m.state.events[m.state.effects.At(slot).Event].problems.putEffect(slot, m.state.effects.At(slot), false)
 	m.countLostMail(m.state.effects.At(slot), -1)
 	switch effect := m.state.effects.At(slot); {
 	case effect.State == holdfast.EffectDeadLettered:
 		m.deadLetterCount--
-		if effect.Kind == holdfast.EffectRefund {
-			m.state.payments.Edit(effect.Payment).FailedRefunds -= effect.Amount
-		}
 	case m.delayedEffects.Has(slot):
 		m.delayedEffects.Remove(slot)
 	default:
@@ -193,7 +180,7 @@ func accountGroup(account string) uint32 { return uint32(container.Hash(0, []byt
 func (m *Machine) retryLater(slot uint32, code string) {
 	m.recordTry(slot, code)
 	if m.state.effects.At(slot).Tries >= effectTriesMax {
-		m.deadLetter(slot)
+		m.giveUp(slot)
 		return
 	}
 	m.unscheduleEffect(slot)
@@ -219,7 +206,7 @@ func (m *Machine) pollEffect(slot uint32, code string) {
 	effect.Tries = 0
 	m.recordTry(slot, code)
 	if m.state.wallMs >= effect.DeadlineMs {
-		m.deadLetter(slot)
+		m.giveUp(slot)
 		return
 	}
 	m.unscheduleEffect(slot)
@@ -232,9 +219,16 @@ func (m *Machine) pollEffect(slot uint32, code string) {
 // recordTry counts one try of an effect, and stores its error code.
 func (m *Machine) recordTry(slot uint32, code string) {
 	effect := m.state.effects.Edit(slot)
-	effect.Code = [errorCodeBytesMax]byte{}
-	effect.CodeBytes = uint8(copy(effect.Code[:], code))
+	effect.setCode(code)
 	effect.Tries += min(1, ^effect.Tries) // stops at the maximum instead of overflowing
+}
+
+// giveUp dead-letters an effect that has failed, and announces that if it is a refund.
+func (m *Machine) giveUp(slot uint32) {
+	if x := m.state.effects.At(slot); x.Kind == holdfast.EffectRefund && x.State != holdfast.EffectDeadLettered {
+		m.announceFailure(slot)
+	}
+	m.deadLetter(slot)
 }
 
 // deadLetter stops automatic retries of an effect until an operator requeues it.

@@ -17,9 +17,6 @@ import (
 // ref returns the payment's ID at the provider. It is empty until that ID is known.
 func (p *paymentRecord) ref() []byte { return p.Ref[:p.RefBytes] }
 
-// refundedByProvider returns the amount refunded through the provider, which excludes manual refunds.
-func (p *paymentRecord) refundedByProvider() int64 { return p.Refunded - p.ManuallyRefunded }
-
 // costsNothing reports whether the total is 0, in which case the provider is not involved.
 func (p *paymentRecord) costsNothing() bool { return p.Quote.TotalMinor == 0 }
 
@@ -104,6 +101,8 @@ func (m *Machine) dropPayment(slot uint32) {
 		m.paymentByProviderPaymentID.Remove(container.Hash(m.hashSeed, p.ref()), slot)
 	}
 	dropChunks(&m.state.chunks, p.Seats)
+	m.state.refunds.Replace(&m.state.payments.Edit(slot).Refunds, nil)
+	m.state.events[p.Event].problems.disputes.put(slot, false)
 	m.state.paymentLists.Remove(&m.state.events[p.Event].payments, slot)
 	m.state.payments.Remove(slot)
 }
@@ -155,20 +154,13 @@ func (m *Machine) voidAttempt(slot uint32) {
 // ledgerBalanced reports whether the money charged for a payment is fully accounted for by sales, fees, refunds and
 // chargebacks. The type Ledger documents the equation.
 func (s *state) ledgerBalanced(slot uint32, p *paymentRecord) bool {
-	netSales := int64(0)
-	kept := int64(0)
-	if p.Order != 0 {
-		o := s.orders.At(p.Order)
-		if o.Payment != slot {
-			return false
-		}
-		details := s.detailsOf(o)
-		netSales = details.RemainingMinor
-		kept = details.Kept.minor()
+	if p.Order != 0 && s.orders.At(p.Order).Payment != slot {
+		return false
 	}
+	l := s.ledgerOf(p)
 	mayHaveAmounts := p.State == holdfast.PaymentCapturing || p.State == holdfast.PaymentCaptured ||
 		p.State == holdfast.PaymentReturned
-	for _, part := range [...]int64{netSales, p.Captured, kept, p.Owed, p.Refunded, p.ChargedBack, p.ChargebackLoss} {
+	for _, part := range [...]int64{l.NetSales, l.Captured, l.RetainedFees, l.Owed, l.Refunded, l.ChargedBack, l.ChargebackLoss} {
 		if part < 0 || part > 0 && !mayHaveAmounts {
 			return false
 		}
@@ -179,7 +171,8 @@ func (s *state) ledgerBalanced(slot uint32, p *paymentRecord) bool {
 			lost += d.AmountMinor
 		}
 	}
-	return lost == p.ChargedBack && p.capturedOrCapturing()+p.ChargebackLoss == netSales+kept+p.Owed+p.Refunded+p.ChargedBack
+	return lost == l.ChargedBack &&
+		l.Captured+l.Capturing+l.ChargebackLoss == l.NetSales+l.RetainedFees+l.Owed+l.Refunded+l.ChargedBack+l.Exchanged
 }
 
 // requireBalance panics if the payment's ledger does not add up. Call it after each change to the amounts.
@@ -188,7 +181,7 @@ func (m *Machine) requireBalance(slot uint32) {
 		return
 	}
 	if p := m.state.payments.At(slot); !m.state.ledgerBalanced(slot, p) {
-		invariant.Fail("payment %q of %s, attempt %d, does not add up: %+v", p.ref(), p.Hold, p.Attempt, *p)
+		invariant.Fail("payment %q of %s, attempt %d, does not add up: %+v", p.ref(), p.Hold, p.Attempt, m.state.ledgerOf(p))
 	}
 }
 
@@ -210,7 +203,7 @@ func (m *Machine) sweepPayments(commandCount int) {
 
 func (s *state) paymentExpired(p *paymentRecord) bool {
 	return p.EndedMs != 0 && p.EndedMs+retentionMs <= s.wallMs && p.Order == 0 && p.Effect == 0 && !p.CountsPromo &&
-		p.ManuallyRefunded == 0
+		s.ledgerOf(p).ManuallyRefunded == 0
 }
 
 // isCurrentAttempt reports whether p is still the current payment attempt of a hold or an unpaid order.

@@ -121,11 +121,9 @@ func TestExplorationFindsInjectedFaults(t *testing.T) {
 		}}, "but its order is worth 5000"},
 		{play{name: "a refund is dropped", attempts: card, refund: true, corrupt: func(m *Machine) {
 			for slot, p := range m.state.payments.All() {
-				if p.State == holdfast.PaymentCaptured && p.Owed > 0 {
+				if p.State == holdfast.PaymentCaptured && m.state.ledgerOf(p).Owed > 0 {
 					m.dropEffect(p.Effect)
-					edit := m.state.payments.Edit(slot)
-					edit.Refunded = edit.Refunded + edit.Owed
-					edit.Owed = 0
+					m.markRefundPaid(slot, new(*firstRefund(m, slot)))
 				}
 			}
 		}}, "the net payment is 5000, but its order is worth 0"},

@@ -352,7 +352,7 @@ func TestRandomPaymentsKeepTheLedger(t *testing.T) {
 			states["order "+o.State.String()]++
 		}
 		ledger := s.m.Ledger(theEvent)
-		states["refunds by other means"] += len(s.m.state.manualRefunds)
+		states["refunds by other means"] += int(min(ledger.ManuallyRefunded, 1))
 		if ledger.Captured+ledger.Capturing+ledger.ChargebackLoss != ledger.NetSales+ledger.RetainedFees+ledger.Owed+ledger.Refunded+ledger.ChargedBack {
 			t.Errorf("seed %d: the event's ledger does not balance: %+v", seed, ledger)
 		}

@@ -482,13 +482,13 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 		plant func(m *Machine, at marks)
 	}{
 		"money vanishes":                      {RuleMoney, func(m *Machine, at marks) { m.state.payments.Edit(at.refunding).Captured-- }},
-		"a refund is pending twice":           {RuleMoney, func(m *Machine, at marks) { m.state.payments.Edit(at.refunding).Owed *= 2 }},
+		"a refund is pending twice":           {RuleMoney, func(m *Machine, at marks) { firstRefund(m, at.refunding).AmountMinor *= 2 }},
 		"a line item is worth more than paid": {RuleMoney, func(m *Machine, at marks) { m.editDetails(m.state.payments.At(at.capturing).Order).RemainingMinor++ }},
 		"captured money without a capture":    {RuleMoney, func(m *Machine, at marks) { m.state.payments.Edit(at.begun).Captured = 1 }},
 		"a negative amount": {RuleMoney, func(m *Machine, at marks) {
 			p := m.state.payments.Edit(at.unmatched)
-			p.Owed++
-			p.Refunded--
+			p.ChargebackLoss--
+			p.ChargedBack--
 		}},
 		"an order refers to another order's payment": {RuleMoney, func(m *Machine, at marks) {
 			m.state.orders.Edit(m.state.payments.At(at.capturing).Order).Payment = at.unmatched
@@ -578,7 +578,7 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 func TestUnbalancedLedgerStopsTheMachine(t *testing.T) {
 	s := newCheckout(t)
 	r := s.order(1, "pi_1")
-	s.m.state.payments.Edit(s.m.findAttempt(r.Hold, 1)).Refunded++
+	s.m.state.payments.Edit(s.m.findAttempt(r.Hold, 1)).ChargedBack++
 	defer func() {
 		if e, ok := recover().(*invariant.Error); !ok || !strings.Contains(e.Message, "does not add up") {
 			t.Errorf("no assertion failed: %v", e)

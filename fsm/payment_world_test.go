@@ -547,7 +547,7 @@ func (x *explorer) key() string {
 		if slot := x.m.findAttempt(x.hold, a+1); slot != 0 {
 			p := s.payments.At(slot)
 			fmt.Fprintf(&b, "payment %d %t %d %d %d %d %d %d %d %d;", a, p.Seats != 0, p.State, p.Captured,
-				s.ledgerOf(p).RetainedFees, p.Owed, p.Refunded, p.ChargedBack, p.ChargebackLoss, p.RefBytes)
+				s.ledgerOf(p).RetainedFees, s.ledgerOf(p).Owed, s.ledgerOf(p).Refunded, p.ChargedBack, p.ChargebackLoss, p.RefBytes)
 		}
 	}
 	fmt.Fprintf(&b, "seat %d;%v %t %t %t %d;",

@@ -31,6 +31,9 @@ func (m *Machine) quoteView(event holdfast.EventID, q query.QuoteRequest) (holdf
 	if h.State == holdfast.HoldSold && m.state.orders.At(h.Order).State != holdfast.OrderUnpaid {
 		return holdfast.Quote{}, holdfast.HoldAlreadySold
 	}
+	if m.isForChange(h.ID) {
+		return m.quoteOfChange(e, h, code)
+	}
 	var promo *eventspec.Promo
 	if code != (holdfast.PromoCode{}) {
 		if promo = e.paymentRules.Promo(code); promo == nil {
@@ -59,6 +62,28 @@ func (m *Machine) quoteView(event holdfast.EventID, q query.QuoteRequest) (holdf
 	}
 	if payment := m.currentPayment(h); payment != 0 {
 		view.CaptureMethod = m.state.payments.At(payment).Capture
+	}
+	return view, holdfast.OK
+}
+
+// quoteOfChange is quoteView for the hold of a change. Its total is the difference to pay.
+func (m *Machine) quoteOfChange(e *event, h *holdRecord, code holdfast.PromoCode) (holdfast.Quote, holdfast.Outcome) {
+	plan, outcome := m.planBuyersChange(e, h)
+	switch {
+	case code != holdfast.PromoCode{}:
+		return holdfast.Quote{}, holdfast.PromoUnknown
+	case outcome != holdfast.OK:
+		return holdfast.Quote{}, outcome
+	}
+	due := max(plan.difference(), 0)
+	view := holdfast.Quote{LineItems: holdfast.Amounts{PriceMinor: due}.LineItems(), Total: e.money(due),
+		Mode: e.paymentRules.Mode, Account: e.paymentRules.Account, Attempt: h.Attempt}
+	view.Tickets, view.OrderFee, _ = m.state.billView(h, plan.quote)
+	if m.currentPayment(h) != 0 {
+		view.CaptureMethod = holdfast.CaptureAutomatic
+	}
+	if m.state.pausedAfterRestore && due > 0 {
+		view.Refused = holdfast.PaymentsPaused
 	}
 	return view, holdfast.OK
 }
@@ -203,6 +228,7 @@ func (s *state) effectView(slot uint32) holdfast.Effect {
 		Kind:        x.Kind,
 		State:       x.State,
 		Reason:      x.Reason,
+		Refund:      x.Refund,
 		Amount:      e.money(x.Amount),
 		NotBefore:   x.NotBefore,
 		Deadline:    holdfast.WallTime(x.DeadlineMs),
@@ -228,14 +254,9 @@ func (s *state) effectView(slot uint32) holdfast.Effect {
 		v.Payment = string(p.ref())
 		v.CaptureMethod = p.Capture
 		v.StartedAt = holdfast.WallTime(p.StartedMs)
-		v.RefundedMinor = p.refundedByProvider() + p.EarlierRefunds
-		// v.RefundedMinor must be the sum of all the payment's refunds except x. If x is not the payment's current outbox
-		// task (p.Effect), the sum so far includes x and lacks the current task. So subtract x, and add the current
-		// effect.
-		if p.Effect != slot {
-			v.RefundedMinor -= x.Amount
-			if p.Effect != 0 {
-				v.RefundedMinor += s.effects.At(p.Effect).Amount
+		for _, r := range s.refundsFrom(p) {
+			if r.Stage == refundSent && r.Effect != slot || r.Stage == refundPaid && !r.isPaidOut() {
+				v.RefundedMinor += r.AmountMinor
 			}
 		}
 		if x.Amount == 0 {
@@ -274,19 +295,27 @@ func (s *state) paymentView(slot uint32) holdfast.Payment {
 }
 
 func (s *state) ledgerOf(p *paymentRecord) holdfast.Ledger {
-	l := holdfast.Ledger{
-		Captured:         p.Captured,
-		Owed:             p.Owed,
-		Refunded:         p.Refunded,
-		ChargedBack:      p.ChargedBack,
-		ChargebackLoss:   p.ChargebackLoss,
-		ManuallyRefunded: p.ManuallyRefunded,
+	l := holdfast.Ledger{Captured: p.Captured, Capturing: p.capturedOrCapturing() - p.Captured, ChargedBack: p.ChargedBack,
+		ChargebackLoss: p.ChargebackLoss}
+	for _, r := range s.refundsFrom(p) {
+		switch r.Stage {
+		case refundDue, refundSent:
+			l.Owed += r.AmountMinor
+		case refundPaid:
+			l.Refunded += r.AmountMinor
+		}
+		if r.isPaidOut() {
+			l.ManuallyRefunded += r.AmountMinor
+		}
 	}
-	l.Capturing = p.capturedOrCapturing() - p.Captured
 	if p.Order != 0 {
 		details := s.detailsOf(s.orders.At(p.Order))
 		l.NetSales = details.RemainingMinor
 		l.RetainedFees = details.Kept.minor()
+		if details.Links != 0 {
+			links := s.sumLinks(&details)
+			l.Exchanged = links.LentMinor - links.HeldMinor
+		}
 	}
 	return l
 }
@@ -302,6 +331,7 @@ func (s *state) eventLedger(e *event) (sum holdfast.Ledger) {
 		sum.Refunded += l.Refunded
 		sum.ChargedBack += l.ChargedBack
 		sum.ChargebackLoss += l.ChargebackLoss
+		sum.Exchanged += l.Exchanged
 		sum.ManuallyRefunded += l.ManuallyRefunded
 	}
 	for _, o := range s.ordersOf(e) {
@@ -311,7 +341,7 @@ func (s *state) eventLedger(e *event) (sum holdfast.Ledger) {
 			sum.Unpaid += s.detailsOf(o).RemainingMinor
 		default:
 			details := s.detailsOf(o)
-			sum.PaidElsewhere += details.RemainingMinor + details.Kept.minor()
+			sum.PaidElsewhere += details.worth()
 		}
 	}
 	return sum
@@ -321,9 +351,8 @@ func (s *state) eventLedger(e *event) (sum holdfast.Ledger) {
 // not lead to an order, and effects that are stuck.
 func (s *state) countProblems(e *event, problems *view.Problems) {
 	const (
-		recentMs   = 30 * 60_000
-		slowMs     = 2 * 60_000
-		triesStuck = 4
+		recentMs = 30 * 60_000
+		slowMs   = 2 * 60_000
 	)
 	for slot, p := range s.paymentsOf(e) {
 		switch age := s.wallMs - p.StartedMs; {
@@ -337,11 +366,8 @@ func (s *state) countProblems(e *event, problems *view.Problems) {
 		}
 	}
 	for slot, x := range s.effectsOf(e) {
-		// An effect that has been tried many times normally counts as stuck. A refund that is pending at the bank
-		// does not, because each of its tries only checks the refund's status.
-		atBank := x.isPendingAtBank()
-		switch stuck := x.State == holdfast.EffectDeadLettered || x.Tries >= triesStuck && !atBank; {
-		case !stuck:
+		switch {
+		case !x.isStuck():
 		case x.Kind == holdfast.EffectRefund:
 			problems.StuckRefunds.Add(s.effectView(slot).Order)
 		case x.Kind == holdfast.EffectReceipt:
@@ -354,96 +380,20 @@ func (s *state) countProblems(e *event, problems *view.Problems) {
 	}
 }
 
-// failedRefundsOf returns the failed refunds of a payment. It returns none while a dispute is open, because refunds
-// then wait for the bank's decision.
-func (s *state) failedRefundsOf(payment uint32) (views []holdfast.FailedRefund) {
-	p := s.payments.At(payment)
-	left := p.FailedRefunds
-	if left == 0 || p.refundsWait() {
-		return nil
-	}
-	add := func(x *effectRecord) {
-		if x.Payment == payment && x.Kind == holdfast.EffectRefund && x.State == holdfast.EffectDeadLettered {
-			views = append(views, holdfast.FailedRefund{
-				Effect:      x.ID,
-				AmountMinor: x.Amount,
-				Code:        string(x.lastCode()),
-			})
-			left = left - x.Amount
-		}
-	}
-	if p.Effect != 0 {
-		add(s.effects.At(p.Effect))
-	}
-	if left == 0 {
-		return views
-	}
-	// If part of the failed amount is still unaccounted for, search the outbox for the payment's earlier failed
-	// refunds.
-	for slot, x := range s.effectsOf(s.events[p.Event]) {
-		if left == 0 {
-			break
-		}
-		if slot != p.Effect {
-			add(x)
-		}
-	}
-	return views
-}
-
-// manualRefundsOf returns the refunds that the organizer paid by hand for the order with this index, oldest first.
-func (s *state) manualRefundsOf(order uint32) (views []holdfast.ManualRefund) {
-	payment := s.orders.At(order).Payment
-	for r := range s.manualRefundsIn(s.events[s.holds.At(s.orders.At(order).Hold).Event]) {
-		if r.Order == order || payment != 0 && r.Payment == payment {
-			views = append(views, holdfast.ManualRefund{
-				At:          holdfast.WallTime(r.AtMs),
-				AmountMinor: r.AmountMinor,
-				Way:         r.Way,
-				Author:      r.Author,
-				Reference:   r.Reference,
-			})
-		}
-	}
-	return views
-}
-
 // Progress counts the unfinished work for an event's orders, such as refunds after a cancellation. It scans the orders
-// of the event, and of the dates that have paid for some of its tickets.
+// of the event.
 func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 	s := &sv.state
 	e := sv.event(id)
 	if e == nil {
 		return p
 	}
-	movedIn := map[holdfast.OrderID][]bool{}     // by the order that has paid: whether each of its orders here has tickets
-	refunded := map[holdfast.OrderID]ticketSet{} // its tickets that were refunded here
 	for slot, o := range s.ordersOf(e) {
 		p.Orders++
 		if e.orderSweeps.await(slot) {
 			p.Unprocessed++
 		}
-		hasTickets := s.ownTickets(o) != 0
-		p.RefundedMinor += s.paidBack(o)
-		if o.Kind == holdfast.SoldByMove {
-			details := s.detailsOf(o)
-			payer, paid := s.paidIn(o, details.Refunded&^details.Moved)
-			refunded[payer] |= paid
-			movedIn[payer] = append(movedIn[payer], hasTickets)
-		} else {
-			s.addProgress(&p, o, hasTickets)
-		}
-	}
-	if len(movedIn) > 0 {
-		for s, date := range sv.dates(s.payingDates(e)) {
-			for _, o := range s.ordersOf(date) {
-				payer := s.holds.At(o.Hold).ID.Order()
-				for _, hasTickets := range movedIn[payer] {
-					s.addProgress(&p, o, hasTickets)
-				}
-				p.RefundedMinor += s.paidBackFor(o, refunded[payer])
-			}
-		}
+		s.addProgress(&p, o)
 	}
 	for _, x := range s.effectsOf(e) {
 		switch {
@@ -457,58 +407,26 @@ func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 	return p
 }
 
-// paidBack returns what the buyer of an order has got back, in any way.
-func (s *state) paidBack(o *orderRecord) int64 {
-	minor := s.detailsOf(o).ManuallyRefunded
-	if o.Payment != 0 {
-		minor += s.payments.At(o.Payment).Refunded
+// addProgress counts one order by the state of its refunds.
+func (s *state) addProgress(p *holdfast.RefundProgress, o *orderRecord) {
+	var minor [holdfast.RefundIsVoid + 1]int64
+	for _, r := range s.refundViews(o, new(s.detailsOf(o))) {
+		minor[r.State] += r.AmountMinor
 	}
-	return minor
-}
-
-// paidBackFor returns the part of paidBack that is for some tickets. Refunds count as paid in the order of the ledger.
-func (s *state) paidBackFor(o *orderRecord, tickets ticketSet) (minor int64) {
-	if tickets == 0 {
-		return 0
-	}
-	details := s.detailsOf(o)
-	left := s.paidBack(o)
-	for _, entry := range s.ledgerOfOrder(o, &details) {
-		if entry.Kind != holdfast.LedgerRefund && entry.Kind != holdfast.LedgerProviderRefund {
-			continue
-		}
-		paid := min(entry.AmountMinor, left)
-		left -= paid
-		if entry.Tickets&tickets != 0 {
-			minor += paid
-		}
-	}
-	return minor
-}
-
-// addProgress counts one order by the state of the money of o, which has paid for it.
-func (s *state) addProgress(p *holdfast.RefundProgress, o *orderRecord, hasTickets bool) {
-	if o.Payment == 0 {
-		details := s.detailsOf(o)
-		switch {
-		case o.State != holdfast.OrderUnpaid && (hasTickets && details.RemainingMinor > 0 || details.ManualRefundDue > 0):
-			p.PaidElsewhere++
-		case details.ManuallyRefunded > 0:
-			p.Refunded++
-		}
-		return
-	}
-	payment := s.payments.At(o.Payment)
+	p.RefundedMinor += minor[holdfast.RefundIsPaid]
+	hasTickets := s.openTickets(o) != 0
 	switch {
-	case payment.Owed > 0 && payment.refundsWait():
+	case minor[holdfast.RefundIsOnHold] > 0:
 		p.Disputed++
-	case payment.FailedRefunds > 0:
+	case minor[holdfast.RefundHasFailed] > 0:
 		p.RefundsFailed++
-	case payment.Owed > 0 && payment.Effect != 0 && s.effects.At(payment.Effect).isPendingAtBank():
-		p.RefundsAtBank++
-	case payment.Owed > 0:
+	case minor[holdfast.RefundIsPending] > 0:
 		p.RefundsPending++
-	case o.State == holdfast.OrderRefunded, !hasTickets && payment.Refunded > 0:
+	case minor[holdfast.RefundIsAtBank] > 0:
+		p.RefundsAtBank++
+	case minor[holdfast.RefundIsDue] > 0, hasTickets && !s.refundsOnline(o):
+		p.PaidElsewhere++
+	case !hasTickets && (minor[holdfast.RefundIsPaid] > 0 || o.Payment != 0 && o.State == holdfast.OrderRefunded):
 		p.Refunded++
 	}
 }

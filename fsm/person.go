@@ -32,7 +32,7 @@ func (m *Machine) putPerson(c *command.PutPerson) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// correctPerson replaces the personal data of an order's buyer.
+// correctPerson replaces the personal data of an order's buyer, also in its linked orders.
 func (m *Machine) correctPerson(c *command.CorrectPerson) holdfast.Outcome {
 	if _, _, o := m.findOrder(c.Event, c.Order); o != holdfast.OK {
 		return o
@@ -40,6 +40,13 @@ func (m *Machine) correctPerson(c *command.CorrectPerson) holdfast.Outcome {
 
 	m.setPerson(c.Order.Hold(), c.Ciphertext)
 	m.personChanged(c.Order.Hold(), changeDetails)
+	for _, order := range m.linkedOrders(m.orderSlot(c.Order)) {
+		id := m.state.orderID(order)
+		if at := slices.IndexFunc(c.Linked, func(p command.LinkedPerson) bool { return p.Order == id }); at >= 0 {
+			m.setPerson(id.Hold(), c.Linked[at].Ciphertext)
+			m.personChanged(id.Hold(), changeDetails)
+		}
+	}
 	if c.Mail { // an order without an address gets none
 		m.mailOrder(&command.MailOrder{Header: c.Header, Order: c.Order, MailHash: c.MailHash})
 	}

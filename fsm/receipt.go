@@ -146,10 +146,8 @@ func (s *state) receiptView(o *orderRecord, q *eventspec.Quote, ledger []*entryR
 		TimeZone: l.TimeZone, Test: l.Test, SellerName: l.Seller.Name, SellerAddress: l.Seller.Address,
 		SellerTaxID: l.Seller.TaxID, Title: l.Title, Starts: holdfast.WallTime(l.StartsMs), Order: h.ID.Order(),
 		Code: o.Code, SaleKind: o.Kind, Currency: e.spec.Currency}
-	if !r.IsCreditNote() && s.detailsOf(o).Invoiced {
-		days := cmp.Or(l.Seller.InvoiceDays, eventspec.InvoiceDaysDefault)
-		r.Due = holdfast.WallTime(entry.AtMs + int64(days)*24*3_600_000)
-		r.PayTo = l.Seller.PayTo
+	if entry.Kind == holdfast.LedgerSale {
+		s.addPaymentsToReceipt(o, &r)
 	}
 	if r.IsCreditNote() {
 		for _, earlier := range ledger {
@@ -192,6 +190,33 @@ func (s *state) receiptView(o *orderRecord, q *eventspec.Quote, ledger []*entryR
 	}
 	slices.SortStableFunc(r.Lines, func(a, b holdfast.ReceiptLine) int { return cmp.Compare(a.Kind, b.Kind) })
 	return r
+}
+
+// addPaymentsToReceipt sets what the receipt of a sale says about its payment.
+func (s *state) addPaymentsToReceipt(o *orderRecord, r *holdfast.Receipt) {
+	details := s.detailsOf(o)
+	r.CreditMinor = min(s.sumLinks(&details).CreditMinor, details.Quote.TotalMinor)
+	if o.Kind.ByStaff() && s.methodOf(o, &details).IsManual() {
+		r.Method = s.methodOf(o, &details)
+	}
+	if !details.Invoiced {
+		return
+	}
+	r.Due = holdfast.WallTime(s.invoiceDueMs(o))
+	r.PayTo = s.eventOf(o).letterheadFor(o.Receipt).Seller.PayTo
+	r.PaidMinor = s.paidFor(o, &details)
+	r.DueMinor = s.invoiceDue(o, &details)
+	for _, p := range s.paymentsFor(o, &details) {
+		if p.Corrects == 0 && r.PaidMinor > 0 {
+			r.PaidAt = holdfast.WallTime(p.AtMs)
+		}
+	}
+}
+
+// invoiceDueMs returns the due date of an order's invoice, in Unix milliseconds.
+func (s *state) invoiceDueMs(o *orderRecord) int64 {
+	days := cmp.Or(s.eventOf(o).letterheadFor(o.Receipt).Seller.InvoiceDays, eventspec.InvoiceDaysDefault)
+	return o.SoldAtMs + int64(days)*24*3_600_000
 }
 
 func (l *letterhead) nameOf(t *ticketRecord) (name string) {

@@ -83,7 +83,7 @@ func TestAPromotionAndPartialRefundsAcrossTwoRates(t *testing.T) {
 		"E7-000002 refund E7-000001, silver -2700/-177@7, booking -200/-32@19, kept_fees 200/32@19",
 		"E7-000003 refund E7-000001, kept_fees -200/-32@19, credit -450/-29@7, credit -200/-32@19",
 		"E7-000004 refund E7-000001, parking -1800/-287@19, credit -172/-12@7, credit 172/28@19",
-		"E7-000005 chargeback E7-000001, credit -3878/-253@7, credit -172/-28@19")
+		"E7-000005 chargeback E7-000001, chargeback -3878/-253@7, chargeback -172/-28@19")
 	var left holdfast.Taxes
 	for _, entry := range s.orderOf(order).Entries {
 		for _, sum := range entry.Taxes() {
@@ -184,7 +184,7 @@ func TestCheckFindsEveryInjectedReceiptFault(t *testing.T) {
 		{"needs one: true", func(m *Machine) { m.state.orders.Edit(1).Receipt = 0 }},
 		{"leave", func(m *Machine) {
 			refund(m).Kept[2] = taxedSum{}
-			refund(m).Credit[2] = taxedSum{-201, 0}
+			refund(m).Credit[2] = taxedSum{Minor: -201}
 		}},
 		{"leaves a gap", func(m *Machine) { life(m).Letterheads[0].SeriesAfter++ }},
 		{"no letterhead", func(m *Machine) { life(m).Letterheads = nil }},

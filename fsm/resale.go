@@ -47,10 +47,7 @@ func (m *Machine) checkReturn(c *command.ReturnTicket) (namedTicket, holdfast.Ou
 	o := m.state.orders.At(t.order)
 	ticket := m.state.tickets.At(t.slot)
 	switch {
-	case !t.e.spec.Resale.IsOpen(t.e.spec, m.state.wallMs), t.e.saleState == holdfast.SaleClosed,
-		o.Kind == holdfast.SoldByMove,
-		o.Payment == 0 && t.details.RemainingMinor+t.details.Kept.minor() > 0, // the provider could not refund it
-		m.state.passedOn(&t.details).has(t.index), ticket.Returns >= holdfast.ReturnsPerTicketMax:
+	case !m.state.mayResell(o, &t.details, t.index, ticket):
 		return t, holdfast.ReturnNotAllowed
 	case ticket.Version != c.Version:
 		return t, holdfast.TicketChanged
@@ -97,7 +94,7 @@ func (m *Machine) withdrawReturn(c *command.WithdrawReturn) holdfast.Outcome {
 	switch e := m.event(c.Event); {
 	case e != nil && m.state.pausedAfterRestore: // the seat may have been sold in the lost time
 		return holdfast.EventPaused
-	case e != nil && (e.life.Over || e.spec.Status == eventspec.StatusCancelled):
+	case e != nil && e.isCalledOff():
 		return holdfast.EventClosed
 	case outcome != holdfast.OK:
 		return outcome
@@ -106,7 +103,7 @@ func (m *Machine) withdrawReturn(c *command.WithdrawReturn) holdfast.Outcome {
 	ticket := *m.state.tickets.At(t.slot)
 	buyer := m.state.holds.At(o.Hold).Buyer
 	switch {
-	case (t.details.Refunded | t.details.Moved).has(t.index):
+	case (t.details.Refunded | t.details.Exchanged).has(t.index):
 		return holdfast.TicketNotValid
 	case !t.details.ForResale.has(t.index): // a repeated request
 		return holdfast.OK
@@ -175,7 +172,7 @@ func (s *state) isResold(e *event, seat holdfast.SeatIndex) bool {
 		return e.units.State(seat) == holdfast.Blocked
 	}
 	state := s.orders.At(s.holds.At(e.units.Owner(seat)).Order).State
-	return state == holdfast.OrderPaid || state == holdfast.OrderRefunded
+	return state == holdfast.OrderPaid || state == holdfast.OrderRefunded || state == holdfast.OrderExchanged
 }
 
 // noteResale makes refundResales look at a seat, if it was returned.
@@ -220,9 +217,9 @@ func (m *Machine) refundResales() {
 			continue
 		}
 		plan := m.state.planResale(e, order, index, t)
+		plan.payOut(&m.state, payoutChoice{})
 		m.applyRefund(&plan, false)
 		m.notifyOfRefundWithoutMoney(&plan)
-		m.updateRefundedOrder(o.Hold)
 	}
 }
 
@@ -250,7 +247,7 @@ func (s *state) planResale(e *event, order uint32, index int, t *ticketRecord) r
 	_, sold := s.ticketAt(next, t.Seat, ^details.Returned)
 	amounts := details.Quote.AmountsOf(sold.Line)
 	isGift := next.Kind == holdfast.SoldComplimentary || amounts.PriceMinor > 0 && amounts.PriceMinor+amounts.DiscountMinor == 0
-	if sold.Reseated || isGift || next.Kind == holdfast.SoldByMove {
+	if sold.Reseated || isGift || next.Kind == holdfast.SoldByExchange && amounts.DiscountMinor != 0 {
 		return plan
 	}
 	earned := amounts.Total()

@@ -3,7 +3,6 @@ package fsm
 import (
 	"slices"
 
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
@@ -17,7 +16,7 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return outcome
-	case e.spec.Status == eventspec.StatusCancelled || e.life.Over:
+	case e.isCalledOff():
 		return holdfast.EventClosed
 	case !e.validSeats(c.From) || !e.validSeats(c.To):
 		return holdfast.SelectionInvalid
@@ -30,6 +29,11 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 	tickets, inOrder := m.state.selectTickets(m.state.orders.At(h.Order), c.From)
 	if !inOrder || tickets&m.state.detailsOf(m.state.orders.At(h.Order)).ForResale != 0 {
 		return holdfast.SeatNotInOrder
+	}
+	for i, from := range c.From {
+		if e.daysOfSeat(from) != e.daysOfSeat(c.To[i]) {
+			return holdfast.ReseatChangesDays
+		}
 	}
 	units := e.unitsOf(&h, nil)
 	paidPrices := e.seatPrices(&h)

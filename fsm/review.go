@@ -3,7 +3,6 @@ package fsm
 import (
 	"cmp"
 	"maps"
-	"math/bits"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -166,7 +165,6 @@ func (s *state) judge(e *event, g *holdfast.ReviewedGroup, all *holdfast.Review)
 // addMembers lists the members of a review's only group, and computes what its cancellation would do.
 func (s *state) addMembers(e *event, review *holdfast.Review) {
 	g := &review.Groups[0]
-	toRefund := map[holdfast.OrderID]ticketSet{} // by the order that has paid, which may be of another date
 	s.eachReviewItem(e, func(item *reviewItem) {
 		if item.id.IsZero() || !item.traits.IsIn(g.Group) {
 			return
@@ -178,20 +176,16 @@ func (s *state) addMembers(e *event, review *holdfast.Review) {
 			// A decision about a mailbox replaces its exemption.
 			if tickets := s.ticketsToCancel(o); tickets != 0 && (!member.Allowed || g.Kind == holdfast.Mailbox) {
 				g.CancelOrders++
-				g.CancelTickets += bits.OnesCount64(uint64(tickets))
-				payer, paid := s.paidIn(o, tickets)
-				toRefund[payer] |= paid
+				for index, t := range s.ticketsOf(o) {
+					if tickets.has(index) && !t.Extra {
+						g.CancelTickets++
+					}
+				}
+				g.RefundMinor += s.planRefund(s.holds.At(o.Hold).Order, tickets, 0, false).owed
 			}
 		}
 		if len(review.Members) < holdfast.ReviewMembersMax {
 			review.Members = append(review.Members, member)
 		}
 	})
-	for _, date := range s.showOf(e) {
-		for slot, o := range s.ordersOf(date) {
-			if tickets := toRefund[s.holds.At(o.Hold).ID.Order()]; tickets != 0 {
-				g.RefundMinor += s.planRefund(slot, tickets, 0, false).owed
-			}
-		}
-	}
 }

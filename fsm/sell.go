@@ -23,6 +23,9 @@ func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
 	if h.State == holdfast.HoldSold && !m.paysUnpaidOrder(h, c) {
 		return m.checkRepeatedSale(e, h, c)
 	}
+	if m.isForChange(h.ID) {
+		return m.sellChange(e, slot, payment, c)
+	}
 	if o := m.checkSale(e, h, c, payment); o != holdfast.OK {
 		return o
 	}
@@ -206,7 +209,7 @@ func (m *Machine) attachPaymentToOrder(order, payment uint32) {
 func (m *Machine) markPaid(order uint32) {
 	o := m.state.orders.Edit(order)
 	o.State = holdfast.OrderPaid
-	if m.unrefundedUnits(o) == 0 {
+	if o.Details != 0 && m.state.openTickets(o) == 0 {
 		o.State = holdfast.OrderRefunded
 	}
 	m.noteResalesOf(order)
@@ -220,8 +223,7 @@ func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.
 	details := orderDetails{Quote: m.quoteOfSale(e, &h, e.discountOf(c), c.WithoutFees), Promo: c.Promo, MailHash: c.MailHash}
 	if c.SaleKind.ByStaff() {
 		details.Cashier = e.cashierNumber(m.author)
-		details.InvoiceOpen = c.InvoiceOpen && details.Quote.TotalMinor > 0
-		details.Invoiced = details.InvoiceOpen
+		details.Invoiced = c.InvoiceOpen && details.Quote.TotalMinor > 0
 	} else {
 		details.Traits = m.traitsOfBuyer(e, h.ID, c.Traits)
 	}
@@ -241,7 +243,8 @@ func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.
 	}
 	order := m.makeOrder(e, slot, o, details, c.Payment)
 	kind := changeSold
-	if details.InvoiceOpen {
+	if details.Invoiced {
+		m.updateAttention(order)
 		kind = changeInvoiced
 	}
 	m.record(order, kind.of(0, 0))

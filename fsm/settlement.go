@@ -106,6 +106,9 @@ func (m *Machine) ackEffect(c *command.AckEffect) holdfast.Outcome {
 		m.pollEffect(slot, c.ErrorCode)
 	}
 	if effect.Kind == holdfast.EffectRefund {
+		if m.findEffect(c.Effect) != 0 { // a worker may report after its account was disconnected
+			m.failIfDisconnected(slot)
+		}
 		// A payment's refunds are requested one at a time, so start the next one if any is waiting.
 		m.enqueueRefund(effect.Payment)
 	}
@@ -119,6 +122,10 @@ func (m *Machine) fillAckEffectResult(c *command.AckEffect, _ holdfast.Outcome) 
 // completeEffect removes a successful effect, such as a capture or refund, from the outbox and updates its payment.
 func (m *Machine) completeEffect(slot uint32) {
 	effect := *m.state.effects.At(slot)
+	var refunds []refundRecord
+	if effect.Kind == holdfast.EffectRefund {
+		refunds = m.state.refundsIn(slot)
+	}
 	m.dropEffect(slot)
 	m.addMailToHistory(&effect, true)
 	if effect.Payment == 0 {
@@ -140,9 +147,10 @@ func (m *Machine) completeEffect(slot uint32) {
 		}
 		m.deletePersonAfter(p)
 	case holdfast.EffectRefund:
-		p.Owed = p.Owed - effect.Amount
-		p.Refunded = p.Refunded + effect.Amount
-		m.record(p.Order, changeRefundPaid.of(effect.Tickets, effect.Amount))
+		for _, r := range refunds {
+			m.markRefundPaid(effect.Payment, &r)
+			m.announceRefund(&r, changeRefundPaid)
+		}
 		m.enqueueRefund(effect.Payment)
 		m.closeReturnedPayment(effect.Payment)
 	}
@@ -151,7 +159,7 @@ func (m *Machine) completeEffect(slot uint32) {
 
 // closeReturnedPayment sets a payment's state to PaymentReturned if it has no order and has been refunded in full.
 func (m *Machine) closeReturnedPayment(payment uint32) {
-	if p := m.state.payments.At(payment); p.Order == 0 && p.Owed == 0 && p.State == holdfast.PaymentCaptured {
+	if p := m.state.payments.At(payment); p.Order == 0 && p.State == holdfast.PaymentCaptured && m.state.ledgerOf(p).Owed == 0 {
 		m.setPaymentState(payment, holdfast.PaymentReturned)
 	}
 }
@@ -172,12 +180,8 @@ func (m *Machine) failEffect(slot uint32, c *command.AckEffect) {
 	case effect.Kind == holdfast.EffectRefund && m.state.payments.At(effect.Payment).ChargebackLoss > 0:
 		m.settleByChargeback(slot)
 	default:
-		if effect.Kind == holdfast.EffectRefund && effect.State != holdfast.EffectDeadLettered {
-			m.bookNote(effect.Order, holdfast.LedgerRefundFailed, effect.Amount)
-			m.record(effect.Order, changeRefundFailed.of(0, effect.Amount))
-		}
 		m.recordTry(slot, c.ErrorCode)
-		m.deadLetter(slot)
+		m.giveUp(slot)
 	}
 }
 
@@ -200,11 +204,9 @@ func (m *Machine) settleByChargeback(slot uint32) {
 	payment := m.state.effects.At(slot).Payment
 	p := m.editPayment(payment)
 	covered := min(m.state.effects.At(slot).Amount, p.ChargebackLoss)
-	p.Owed = p.Owed - covered
-	p.ChargebackLoss = p.ChargebackLoss - covered
-	if effect := m.state.effects.At(slot); p.Order != 0 && covered < effect.Amount {
-		m.editDetails(p.Order).RefundUnsent |= effect.Tickets
-	}
+	p.ChargebackLoss -= covered
+	m.moveRefunds(payment, m.takeRefunds(payment, m.state.refundsIn(slot), covered), refundOffset, 0)
+	m.moveRefunds(payment, m.state.refundsIn(slot), refundDue, 0)
 	m.dropEffect(slot)
 	m.enqueueRefund(payment)
 	m.closeReturnedPayment(payment)
@@ -217,10 +219,15 @@ func (m *Machine) handleCaptureBeforeVoid(payment uint32, amount int64, card hol
 	p := m.state.payments.Edit(payment)
 	p.Traits[holdfast.Card] = cmp.Or(card, p.Traits[holdfast.Card])
 	slot := m.findHold(p.Hold)
-	if p.isOpen() && amount == p.Quote.TotalMinor && slot != 0 &&
-		m.state.holds.At(slot).State == holdfast.HoldCancelling &&
-		m.checkTraitsOfHold(m.state.events[p.Event], m.state.holds.At(slot), &p.Traits) == holdfast.OK {
-		m.sellPaid(m.state.events[p.Event], slot, payment, string(p.ref()))
+	e := m.state.events[p.Event]
+	switch {
+	case !p.isOpen() || amount != p.Quote.TotalMinor || slot == 0 || m.state.holds.At(slot).State != holdfast.HoldCancelling:
+	case m.isForChange(p.Hold):
+		if m.completePaidChange(e, slot, payment) == holdfast.OK {
+			return
+		}
+	case m.checkTraitsOfHold(e, m.state.holds.At(slot), &p.Traits) == holdfast.OK:
+		m.sellPaid(e, slot, payment, string(p.ref()))
 		return
 	}
 	m.captureUnmatched(payment, amount)
@@ -240,41 +247,24 @@ func (m *Machine) retryEffect(c *command.RetryEffect) holdfast.Outcome {
 		return holdfast.OrderDisputed
 	}
 
-	m.requeueEffect(slot)
-	if effect := *m.state.effects.At(slot); effect.Kind == holdfast.EffectRefund {
-		m.record(effect.Order, changeRefundRetried.of(0, effect.Amount))
+	switch {
+	case m.state.effects.At(slot).Kind != holdfast.EffectRefund:
+		m.requeueEffect(slot)
+	case m.state.lacksAccount(e):
+		return holdfast.AccountDisconnected
+	default:
+		m.retryRefund(slot)
 	}
 	return holdfast.OK
+}
+
+func (m *Machine) retryRefund(slot uint32) {
+	m.requeueEffect(slot)
+	for _, r := range m.state.refundsIn(slot) {
+		m.announceRefund(&r, changeRefundRetried)
+	}
 }
 
 func (m *Machine) fillRetryEffectResult(c *command.RetryEffect, _ holdfast.Outcome) {
-	m.output.result.Effect = c.Effect
-}
-
-// markRefunded marks a failed refund as done, after the organizer has returned the money by other means.
-func (m *Machine) markRefunded(c *command.MarkRefunded) holdfast.Outcome {
-	e := m.event(c.Event)
-	if e == nil {
-		return holdfast.EventUnknown
-	}
-	slot := m.findEffect(c.Effect)
-	if slot == 0 || m.state.effects.At(slot).Event != e.index ||
-		m.state.effects.At(slot).Kind != holdfast.EffectRefund {
-		return holdfast.EffectNotFound
-	}
-	effect := *m.state.effects.At(slot)
-	if m.state.payments.At(effect.Payment).refundsWait() {
-		return holdfast.OrderDisputed
-	}
-	if effect.State != holdfast.EffectDeadLettered {
-		return holdfast.RefundPending
-	}
-
-	m.addManualRefund(effect.Payment, effect.Amount, payout{cmp.Or(c.Way, holdfast.ByTransfer), c.Reference})
-	m.completeEffect(slot)
-	return holdfast.OK
-}
-
-func (m *Machine) fillMarkRefundedResult(c *command.MarkRefunded, _ holdfast.Outcome) {
 	m.output.result.Effect = c.Effect
 }

@@ -1,7 +1,7 @@
 package fsm
 
 // This file joins the dates of a show. Each date is an event of its own, and the directory puts them all on one shard.
-// They count a buyer's tickets and the uses of codes together. movetickets.go moves tickets between them. See
+// They count a buyer's tickets and the uses of codes together. orderchange.go exchanges tickets between them. See
 // docs/decisions/0076-dates-of-a-show.md.
 
 import (
@@ -152,10 +152,10 @@ func (m *Machine) codeOfShow(e *event, slot uint32) accesscode.Code {
 }
 
 // coldDatesFor returns the offloaded dates that must return to memory before a command of this kind can run for the
-// event. A date that may still sell needs their counts, and moved tickets need the orders that paid for them.
+// event. A date that may still sell needs their counts, and linked orders need each other.
 func (m *Machine) coldDatesFor(e *event, kind command.Kind) []holdfast.EventID {
 	if e == nil || !e.hasColdDates ||
-		e.saleState == holdfast.SaleClosed && (kind.IsShopping() || len(e.life.Moves) == 0) {
+		e.saleState == holdfast.SaleClosed && (kind.IsShopping() || !e.life.LinksToOtherDates) {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(m.state.datesOf(e)), func(id holdfast.EventID) bool {
@@ -203,18 +203,4 @@ func (sv *StateView) dates(ids []holdfast.EventID) iter.Seq2[*state, *event] {
 			}
 		}
 	}
-}
-
-// payingDates returns the event and the other dates whose orders have paid for some of its tickets.
-func (s *state) payingDates(e *event) []holdfast.EventID {
-	dates := []holdfast.EventID{e.id}
-	if len(e.life.Moves) == 0 {
-		return dates
-	}
-	for _, o := range s.ordersOf(e) {
-		if o.Kind == holdfast.SoldByMove && !slices.Contains(dates, s.linkToPayer(o).Event) {
-			dates = append(dates, s.linkToPayer(o).Event)
-		}
-	}
-	return dates
 }

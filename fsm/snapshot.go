@@ -348,13 +348,14 @@ func New(cfg Config) *Machine {
 		shard:     cfg.Shard,
 		state: state{
 			commandOutcomes: dedup.NewTable(outcomesMax),
-			requestOutcomes: dedup.NewRequests(),
+			eventRecords:    newEventRecords(),
 			endedHolds:      dedup.NewEndedHolds(),
 			orderIndex:      orderindex.New(),
 		},
-		eventIndex:  map[holdfast.EventID]uint16{},
-		datesByShow: map[eventspec.ShowKey][]holdfast.EventID{},
-		resales:     map[resaleSeat]uint32{},
+		eventIndex:     map[holdfast.EventID]uint16{},
+		datesByShow:    map[eventspec.ShowKey][]holdfast.EventID{},
+		resales:        map[resaleSeat]uint32{},
+		pendingChanges: map[holdfast.HoldID]uint32{},
 
 		listingChanges:  &changelog.Log{},
 		listingVersions: map[holdfast.EventID]listingVersion{},
@@ -369,7 +370,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	for index, e := range m.state.events {
 		e.index = uint16(index)
 		e.holdCount = 0
-		e.manualRefunds = nil
+		e.problems = openProblems{}
 		e.orders = nil
 		e.ordersByTrait = traitIndex{}
 		e.payments = container.List{}
@@ -431,6 +432,10 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	m.linkPersons()
 	m.indexTransfers()
 	m.indexResales()
+	m.indexPendingChanges()
+	for _, e := range m.state.events {
+		e.problems = m.state.problemsOf(e)
+	}
 	m.state.accessCodes.Rebuild()
 	for id := range m.state.accessCodes.Holds() {
 		if slot := m.findHold(id); slot != 0 {
@@ -445,15 +450,7 @@ func (m *Machine) rebuildPaymentIndexes() {
 	m.state.effectLists = container.Lists{}
 	m.paymentByProviderPaymentID = container.Index{}
 	m.paymentByAttempt = container.NewIndex(m.state.payments.Len(), nil)
-	for slot, p := range m.state.payments.All() {
-		// Reset the payment's refund sums, because they are recomputed below. They can still hold old values if the
-		// event has just moved here from another shard.
-		if p.EarlierRefunds|p.FailedRefunds|p.ManuallyRefunded != 0 {
-			p = m.state.payments.Edit(slot)
-			p.EarlierRefunds = 0
-			p.FailedRefunds = 0
-			p.ManuallyRefunded = 0
-		}
+	for slot := range m.state.payments.All() {
 		m.indexPayment(slot)
 	}
 	m.effectByID = container.NewIndex(m.state.effects.Len(), nil)
@@ -464,15 +461,6 @@ func (m *Machine) rebuildPaymentIndexes() {
 		m.effectByID.Add(m.hashEffect(x.ID), slot)
 		m.state.effectLists.Add(&m.state.events[x.Event].effects, slot)
 		m.scheduleEffect(slot)
-		if x.Payment != 0 && m.state.payments.At(x.Payment).Effect != slot {
-			m.state.payments.Edit(x.Payment).EarlierRefunds += x.Amount
-		}
-	}
-	for i, r := range m.state.manualRefunds {
-		m.state.listManualRefund(i)
-		if r.Payment != 0 {
-			m.state.payments.Edit(r.Payment).ManuallyRefunded += r.AmountMinor
-		}
 	}
 	m.promoByCode = container.Index{}
 	m.personByHold = container.Index{}

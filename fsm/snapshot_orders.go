@@ -101,7 +101,7 @@ func (a *taxedSums) write(f *frame.Writer) {
 	for _, sum := range a {
 		f.Bool(sum != taxedSum{})
 		if sum != (taxedSum{}) {
-			writeAmounts(f, sum.Minor, sum.TaxMinor)
+			writeAmounts(f, sum.Minor, sum.TaxMinor, sum.FeesMinor, sum.FeeTaxMinor)
 		}
 	}
 }
@@ -111,7 +111,7 @@ func (a *taxedSums) read(f *frame.Reader) {
 		if !f.Bool() {
 			continue
 		}
-		readAmounts(f, &a[c].Minor, &a[c].TaxMinor)
+		readAmounts(f, &a[c].Minor, &a[c].TaxMinor, &a[c].FeesMinor, &a[c].FeeTaxMinor)
 		if a[c] == (taxedSum{}) {
 			f.Fail("a sum at one tax rate is listed, but is zero")
 		}
@@ -120,9 +120,9 @@ func (a *taxedSums) read(f *frame.Reader) {
 
 func (s *state) writeDetails(d *orderDetails, f *frame.Writer) {
 	writeQuote(f, &d.Quote)
-	writeAmounts(f, d.RemainingMinor, d.ManuallyRefunded, d.ManualRefundDue)
+	writeAmounts(f, d.RemainingMinor)
 	d.Kept.write(f)
-	for _, set := range [...]ticketSet{d.Refunded, d.RefundedWithEvent, d.Returned, d.RefundUnsent, d.ForResale, d.Moved} {
+	for _, set := range [...]ticketSet{d.Refunded, d.RefundedWithEvent, d.Returned, d.ForResale, d.Exchanged} {
 		f.U64(uint64(set))
 	}
 	f.Bytes(d.Promo[:])
@@ -131,12 +131,10 @@ func (s *state) writeDetails(d *orderDetails, f *frame.Writer) {
 	f.U16(d.TicketVersion)
 	f.U16(d.Cashier)
 	f.Bool(d.Invoiced)
-	f.Bool(d.InvoiceOpen)
-	f.U8(uint8(d.InvoiceWay))
-	f.U16(d.InvoiceCashier)
-	f.Bool(d.PayerDisputed)
-	f.Bool(d.PayerByHand)
-	f.Bool(d.PayerOwes)
+	f.U8(d.ChangeHolds)
+	s.refunds.Write(f, d.Refunds, (*refundRecord).write)
+	s.manualPayments.Write(f, d.Payments, (*manualPayment).write)
+	s.links.Write(f, d.Links, (*linkRecord).write)
 	f.U32(uint32(d.EntryCount))
 	for _, entry := range s.entriesOf(d) {
 		entry.write(f)
@@ -148,9 +146,9 @@ func (s *state) writeDetails(d *orderDetails, f *frame.Writer) {
 
 func (s *state) readDetails(f *frame.Reader) (d orderDetails) {
 	d.Quote = readQuote(f)
-	readAmounts(f, &d.RemainingMinor, &d.ManuallyRefunded, &d.ManualRefundDue)
+	readAmounts(f, &d.RemainingMinor)
 	d.Kept.read(f)
-	for _, set := range [...]*ticketSet{&d.Refunded, &d.RefundedWithEvent, &d.Returned, &d.RefundUnsent, &d.ForResale, &d.Moved} {
+	for _, set := range [...]*ticketSet{&d.Refunded, &d.RefundedWithEvent, &d.Returned, &d.ForResale, &d.Exchanged} {
 		*set = ticketSet(f.U64())
 	}
 	d.Promo = f.ID()
@@ -159,12 +157,10 @@ func (s *state) readDetails(f *frame.Reader) (d orderDetails) {
 	d.TicketVersion = f.U16()
 	d.Cashier = f.U16()
 	d.Invoiced = f.Bool()
-	d.InvoiceOpen = f.Bool()
-	d.InvoiceWay = holdfast.PaymentWay(f.U8())
-	d.InvoiceCashier = f.U16()
-	d.PayerDisputed = f.Bool()
-	d.PayerByHand = f.Bool()
-	d.PayerOwes = f.Bool()
+	d.ChangeHolds = f.U8()
+	d.Refunds = s.refunds.Read(f, "refunds", refundsMax, (*refundRecord).read)
+	d.Payments = s.manualPayments.Read(f, "manual payments", manualPaymentsMax, (*manualPayment).read)
+	d.Links = s.links.Read(f, "links", holdfast.LinksPerOrderMax+1, (*linkRecord).read)
 	for range f.Count("ledger entries", entriesMax) {
 		var entry entryRecord
 		entry.read(f)
@@ -217,7 +213,7 @@ func (t *ticketRecord) read(f *frame.Reader) (more bool) {
 
 func (x *entryRecord) write(f *frame.Writer) {
 	f.Record()
-	writeAmounts(f, x.AtMs, x.AmountMinor)
+	writeAmounts(f, x.AtMs, x.AmountMinor, x.UnpaidMinor)
 	x.Kept.write(f)
 	x.Credit.write(f)
 	f.U32(x.Receipt)
@@ -230,7 +226,7 @@ func (x *entryRecord) write(f *frame.Writer) {
 }
 
 func (x *entryRecord) read(f *frame.Reader) {
-	readAmounts(f, &x.AtMs, &x.AmountMinor)
+	readAmounts(f, &x.AtMs, &x.AmountMinor, &x.UnpaidMinor)
 	x.Kept.read(f)
 	x.Credit.read(f)
 	x.Receipt = f.U32()
@@ -253,9 +249,6 @@ func (s *state) validateTickets(o *orderRecord) error {
 		if int(t.Seat) >= e.units.Len() || int(t.Tier) >= len(e.spec.Tiers) || int(t.Type) >= e.spec.PriceTypes() {
 			return fmt.Errorf("invalid ticket %d of %s: %+v", index+1, h.ID.Order(), *t)
 		}
-	}
-	if !s.validateMoves(o) {
-		return fmt.Errorf("invalid links of %s to other dates", h.ID.Order())
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 
 const (
 	snapshotMagic  = "holdfast snapshot\n"
-	snapshotFormat = 6
+	snapshotFormat = 7
 )
 
 // These numbers identify the parts of a snapshot. They are stored on disk: never change them, only add new ones.
@@ -38,43 +38,41 @@ const (
 	partMoves      uint8 = 61
 	partCold       uint8 = 62 // written only if an event is offloaded
 
-	partOutbox        uint8 = 32
-	partPayments      uint8 = 33
-	partEffects       uint8 = 34
-	partPromos        uint8 = 35
-	partPersons       uint8 = 36
-	partChunks        uint8 = 37
-	partManualRefunds uint8 = 38
+	partOutbox   uint8 = 32
+	partPayments uint8 = 33
+	partEffects  uint8 = 34
+	partPromos   uint8 = 35
+	partPersons  uint8 = 36
+	partChunks   uint8 = 37
 )
 
 // partNames names the parts in error messages.
 var partNames = map[uint8]string{
-	partMachine:       "machine",
-	partEvent:         "event",
-	partHolds:         "holds",
-	partOrders:        "orders",
-	partBuyers:        "buyers",
-	partOutcomes:      "outcomes",
-	partEndedHolds:    "ended holds",
-	partRequests:      "requests",
-	partAudit:         "audit",
-	partPictures:      "pictures",
-	partQueue:         "queue",
-	partWaitlist:      "waitlist",
-	partCodes:         "codes",
-	partScans:         "scans",
-	partBallot:        "ballot",
-	partOrderIndex:    "order index",
-	partMoves:         "moves",
-	partCold:          "offloaded events",
-	partOutbox:        "outbox",
-	partPayments:      "payments",
-	partEffects:       "effects",
-	partPromos:        "promotions",
-	partPersons:       "persons",
-	partChunks:        "chunks",
-	partManualRefunds: "manual refunds",
-	frame.End:         "end",
+	partMachine:    "machine",
+	partEvent:      "event",
+	partHolds:      "holds",
+	partOrders:     "orders",
+	partBuyers:     "buyers",
+	partOutcomes:   "outcomes",
+	partEndedHolds: "ended holds",
+	partRequests:   "requests",
+	partAudit:      "audit",
+	partPictures:   "pictures",
+	partQueue:      "queue",
+	partWaitlist:   "waitlist",
+	partCodes:      "codes",
+	partScans:      "scans",
+	partBallot:     "ballot",
+	partOrderIndex: "order index",
+	partMoves:      "moves",
+	partCold:       "offloaded events",
+	partOutbox:     "outbox",
+	partPayments:   "payments",
+	partEffects:    "effects",
+	partPromos:     "promotions",
+	partPersons:    "persons",
+	partChunks:     "chunks",
+	frame.End:      "end",
 }
 
 func partName(part uint8) string { return cmp.Or(partNames[part], "unknown") }
@@ -170,12 +168,14 @@ func (s *state) writePayments(f *frame.Writer) {
 	for _, name := range s.subscribers {
 		f.Text(name)
 	}
-	f.Begin(partManualRefunds)
-	f.U32(uint32(len(s.manualRefunds)))
-	for i := range s.manualRefunds {
-		s.manualRefunds[i].write(f)
+	f.U32(uint32(len(s.disconnected)))
+	for _, name := range s.disconnected {
+		f.Text(name)
 	}
-	writeSlab(f, partPayments, &s.payments, (*paymentRecord).write)
+	writeSlab(f, partPayments, &s.payments, func(p *paymentRecord, f *frame.Writer) {
+		p.write(f)
+		s.refunds.Write(f, p.Refunds, (*refundRecord).write)
+	})
 	writeSlab(f, partEffects, &s.effects, (*effectRecord).write)
 	writeSlab(f, partPromos, &s.promos, (*promoRecord).write)
 	writeSlab(f, partPersons, &s.persons, (*personRecord).write)
@@ -196,16 +196,13 @@ func (s *state) readPayments(f *frame.Reader) {
 			return
 		}
 	}
-	f.Begin(partManualRefunds)
-	for range f.Count("manual refunds", math.MaxInt32) {
-		var r manualRefund
-		r.read(f)
-		if f.Failed() {
-			return
-		}
-		s.manualRefunds = append(s.manualRefunds, r)
+	for range f.Count("disconnected accounts", disconnectedMax) {
+		s.disconnected = append(s.disconnected, f.Text(holdfast.NameBytesMax))
 	}
-	readSlab(f, partPayments, &s.payments, (*paymentRecord).read)
+	readSlab(f, partPayments, &s.payments, func(p *paymentRecord, f *frame.Reader) {
+		p.read(f)
+		p.Refunds = s.refunds.Read(f, "refunds", refundsMax, (*refundRecord).read)
+	})
 	readSlab(f, partEffects, &s.effects, (*effectRecord).read)
 	readSlab(f, partPromos, &s.promos, (*promoRecord).read)
 	readSlab(f, partPersons, &s.persons, (*personRecord).read)
@@ -220,7 +217,7 @@ func (p *paymentRecord) write(f *frame.Writer) {
 	writeTraits(f, p.Traits[:])
 	f.U8(uint8(p.Refusal))
 	writeQuote(f, &p.Quote)
-	for _, v := range [...]int64{p.Captured, p.Owed, p.Refunded, p.ChargedBack, p.ChargebackLoss, p.StartedMs, p.EndedMs} {
+	for _, v := range [...]int64{p.Captured, p.ChargedBack, p.ChargebackLoss, p.StartedMs, p.EndedMs} {
 		f.U64(uint64(v))
 	}
 	f.U32(p.Order)
@@ -236,6 +233,7 @@ func (p *paymentRecord) write(f *frame.Writer) {
 	for _, d := range p.disputes() {
 		f.U64(uint64(d.AmountMinor))
 		f.U64(uint64(d.ValueMinor))
+		f.U64(uint64(d.LinkedMinor))
 		f.U32(uint32(d.ID))
 		f.U8(uint8(d.State))
 		f.Bool(d.Refundable)
@@ -254,7 +252,7 @@ func (p *paymentRecord) read(f *frame.Reader) {
 	readTraits(f, p.Traits[:])
 	p.Refusal = holdfast.Outcome(f.U8())
 	p.Quote = readQuote(f)
-	for _, v := range [...]*int64{&p.Captured, &p.Owed, &p.Refunded, &p.ChargedBack, &p.ChargebackLoss, &p.StartedMs, &p.EndedMs} {
+	for _, v := range [...]*int64{&p.Captured, &p.ChargedBack, &p.ChargebackLoss, &p.StartedMs, &p.EndedMs} {
 		*v = int64(f.U64())
 	}
 	p.Order = f.U32()
@@ -275,6 +273,7 @@ func (p *paymentRecord) read(f *frame.Reader) {
 		d := &p.Disputes[i]
 		d.AmountMinor = int64(f.U64())
 		d.ValueMinor = int64(f.U64())
+		d.LinkedMinor = int64(f.U64())
 		d.ID = holdfast.DisputeID(f.U32())
 		d.State = holdfast.DisputeState(f.U8())
 		d.Refundable = f.Bool()
@@ -306,6 +305,7 @@ func (x *effectRecord) write(f *frame.Writer) {
 	f.U32(x.Payment)
 	f.U32(x.Order)
 	f.U16(x.Tries)
+	f.U16(x.Refund)
 	f.U16(x.Event)
 	f.U8(uint8(x.Kind))
 	f.U8(uint8(x.State))
@@ -331,6 +331,7 @@ func (x *effectRecord) read(f *frame.Reader) {
 	x.Payment = f.U32()
 	x.Order = f.U32()
 	x.Tries = f.U16()
+	x.Refund = f.U16()
 	x.Event = f.U16()
 	x.Kind = holdfast.EffectKind(f.U8())
 	x.State = holdfast.EffectState(f.U8())
@@ -402,6 +403,9 @@ func (s *state) validatePayments() error {
 			p.Capture > holdfast.CaptureAutomatic {
 			return fmt.Errorf("invalid payment in slot %d: %+v", slot, *p)
 		}
+		if err := s.validateRefundEffects(p.Refunds); err != nil {
+			return err
+		}
 		n, ok := s.validChunks(p.Seats)
 		chunks += n
 		if !ok || p.Seats != 0 && n != chunksFor(4*int(p.SeatCount)) || !s.unitsExist(p) {
@@ -422,13 +426,6 @@ func (s *state) validatePayments() error {
 			return fmt.Errorf("invalid effect in slot %d: %+v", slot, *x)
 		}
 	}
-	for _, r := range s.manualRefunds {
-		ofPayment := s.payments.Has(r.Payment) && r.Order == 0
-		ofOrder := s.orders.Has(r.Order) && r.Payment == 0
-		if !ofPayment && !ofOrder || r.AmountMinor <= 0 {
-			return fmt.Errorf("invalid manual refund: %+v", r)
-		}
-	}
 	for slot, p := range s.promos.All() {
 		if int(p.Event) >= len(s.events) {
 			return fmt.Errorf("the promotion code in slot %d has the invalid event %d", slot, p.Event)
@@ -444,6 +441,9 @@ func (s *state) validatePayments() error {
 	for slot, o := range s.orders.All() {
 		if o.Payment != 0 && !s.payments.Has(o.Payment) {
 			return fmt.Errorf("the order in slot %d has the invalid payment %d", slot, o.Payment)
+		}
+		if err := s.validateMoney(o); err != nil {
+			return err
 		}
 	}
 	if chunks != s.chunks.Len() {
@@ -476,32 +476,4 @@ func (s *state) unitsExist(p *paymentRecord) bool {
 		}
 	}
 	return true
-}
-
-func (r *manualRefund) write(f *frame.Writer) {
-	f.Record()
-	f.U32(r.Payment)
-	f.U32(r.Order)
-	f.U64(uint64(r.AtMs))
-	f.U64(uint64(r.AmountMinor))
-	f.U8(uint8(r.Way))
-	f.U8(uint8(len(r.Author)))
-	f.U8(uint8(len(r.Reference)))
-	f.Long([]byte(r.Author))
-	f.Long([]byte(r.Reference))
-}
-
-func (r *manualRefund) read(f *frame.Reader) {
-	r.Payment = f.U32()
-	r.Order = f.U32()
-	r.AtMs = int64(f.U64())
-	r.AmountMinor = int64(f.U64())
-	r.Way = holdfast.PaymentWay(f.U8())
-	if r.Way < holdfast.InCash || r.Way > holdfast.ByTransfer {
-		f.Fail("a refund in the unknown way %d", r.Way)
-	}
-	author := int(f.U8())
-	reference := int(f.U8())
-	r.Author = string(f.Long(author))
-	r.Reference = string(f.Long(reference))
 }

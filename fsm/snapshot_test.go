@@ -438,15 +438,6 @@ func TestRestoreSurvivesEveryFlippedBit(t *testing.T) {
 	}
 }
 
-func TestRestoreRefusesAManualRefundOfBothAPaymentAndAnOrder(t *testing.T) {
-	m := runRandomPayments(t, 4, 60).m
-	index := slices.IndexFunc(m.state.manualRefunds, func(r manualRefund) bool { return r.Payment != 0 })
-	m.state.manualRefunds[index].Order = 1 << 20
-	if _, err := Restore(Config{Shard: 3}, bytes.NewReader(snapshot(t, m))); err == nil {
-		t.Error("the snapshot was restored")
-	}
-}
-
 func TestRestoreRefusesALifeThatWouldBeWrittenDifferently(t *testing.T) {
 	sale, _ := aRandomSale(t, 4, 40)
 	whole := snapshot(t, sale.m)

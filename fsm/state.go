@@ -34,49 +34,62 @@ type state struct {
 	// change with it, so that entries of the release before give the same results: see docs/operating/upgrades.md.
 	clusterVersion uint8
 
-	shows        showTable // derived from events and cold
-	pictures     pictures.Store
-	moves        moves.Table // events that have moved to or from this shard
-	cold         coldEvents  // finished events that have left memory
-	events       []*event    // in order of creation; each record's Event field is an index into this slice
-	holds        container.Slab[holdRecord]
-	orders       container.Slab[orderRecord]
-	orderDetails container.Slab[orderDetails] // only for orders that need them
-	tickets      container.Slab[ticketRecord]
-	entries      container.Slab[entryRecord] // the ledgers of orders
-	transfers    container.Slab[transferRecord]
-	history      container.Slab[historyRecord]
-	buyers       container.Slab[buyerRecord]
-	waitlist     container.Slab[waitlistEntry]
+	// eventRecords has all that leaves the shard's memory with an event. The other fields stay.
+	eventRecords
 
-	// Garbage collection is incremental: applying a log entry checks only a few records of each table. These cursors
-	// hold the slot that was checked last.
-	buyerSweepCursor, paymentSweepCursor, effectSweepCursor uint32
+	shows showTable   // derived from events and cold
+	moves moves.Table // events that have moved to or from this shard
+	cold  coldEvents  // finished events that have left memory
 
 	restoreEpoch       holdfast.RestoreEpoch // changes when the cluster is restored from a backup
 	pausedAfterRestore bool                  // true from a restore until payments are reconciled with the provider
+	lastEffectID       holdfast.EffectID
+
+	// These two are replaced, never changed.
+	subscribers  []string // the organizations with webhooks, sorted; "" is the operator
+	disconnected []string // the payment accounts that their organizers have disconnected, the latest last
+
+	orderIndex orderindex.Index // across events, offloaded ones included: see acrossevents.go
+
+	commandOutcomes dedup.Table      // the deduplication table: outcomes by command id, until the id expires
+	endedHolds      dedup.EndedHolds // whether each recently ended hold expired or was released
+	audit           auditlog.Log     // what organizers and operators changed
+}
+
+// eventRecords has the events that are in memory, and their records. takeEvents must copy each of its tables.
+type eventRecords struct {
+	events         []*event // in order of creation; each record's Event field is an index into this slice
+	pictures       pictures.Store
+	holds          container.Slab[holdRecord]
+	orders         container.Slab[orderRecord]
+	orderDetails   container.Slab[orderDetails] // only for orders that need them
+	tickets        container.Slab[ticketRecord]
+	entries        container.Slab[entryRecord] // the ledgers of orders
+	transfers      container.Slab[transferRecord]
+	history        container.Slab[historyRecord]
+	refunds        container.Chains[refundRecord]
+	manualPayments container.Chains[manualPayment]
+	links          container.Chains[linkRecord]
+	buyers         container.Slab[buyerRecord]
+	waitlist       container.Slab[waitlistEntry]
 
 	payments    container.Slab[paymentRecord]
 	effects     container.Slab[effectRecord] // the outbox
 	promos      container.Slab[promoRecord]  // promotion codes in use
 	accessCodes accesscode.Table
 	persons     container.Slab[personRecord] // buyers' encrypted personal data
-	// manualRefunds lists refunds paid outside the provider, oldest first. Staff enter each of them, so there are few.
-	manualRefunds []manualRefund
-	chunks        container.Slab[chunkRecord] // data of variable length, such as personal data
-	lastEffectID  holdfast.EffectID
-	// subscribers has the organizations with webhooks, sorted; "" is the operator. It is replaced, never changed.
-	subscribers []string
+	chunks      container.Slab[chunkRecord]  // data of variable length, such as personal data
+
+	requestOutcomes dedup.Requests // outcomes by idempotency key, for 24 hours
 
 	paymentLists, effectLists container.Lists // one list for each event; derived, see byevent.go
 
-	orderIndex orderindex.Index // across events, offloaded ones included: see acrossevents.go
-
-	commandOutcomes dedup.Table      // the deduplication table: outcomes by command id, until the id expires
-	requestOutcomes dedup.Requests   // outcomes by idempotency key, for 24 hours
-	endedHolds      dedup.EndedHolds // whether each recently ended hold expired or was released
-	audit           auditlog.Log     // what organizers and operators changed
+	// Garbage collection is incremental: applying a log entry checks only a few records of each table. These cursors
+	// hold the slot that was checked last.
+	buyerSweepCursor, paymentSweepCursor, effectSweepCursor uint32
 }
+
+func newEventRecords() eventRecords { return eventRecords{requestOutcomes: dedup.NewRequests()} }
 
 // For each log entry, garbage collection checks sweepPerEntry records of each table, plus sweepPerCommand for each
 // command. The fixed amount ensures progress when traffic is low; the amount per command keeps up with new records.
@@ -117,7 +130,9 @@ func (s *state) freeze(pin *container.Pin, events []*event) state {
 	view.effectLists = s.effectLists.Freeze(pin)
 	view.orderIndex = s.orderIndex.Freeze(pin)
 	view.accessCodes = s.accessCodes.Freeze(pin)
-	view.manualRefunds = s.manualRefunds[:len(s.manualRefunds):len(s.manualRefunds)]
+	view.refunds = s.refunds.Freeze(pin)
+	view.manualPayments = s.manualPayments.Freeze(pin)
+	view.links = s.links.Freeze(pin)
 	view.audit = s.audit.Freeze()
 	view.commandOutcomes = s.commandOutcomes.Freeze(pin)
 	view.requestOutcomes = s.requestOutcomes.Freeze(pin)
@@ -171,7 +186,7 @@ type orderRecord struct {
 	Receipt  uint32 // serial of the sale's receipt: see receipt.go; 0 if the order cost nothing
 	Person   uint32 // slot in state.persons of the buyer's data; derived, see personAt
 	Code     holdfast.OrderCode
-	Kind     holdfast.SaleKind // the way of payment
+	Kind     holdfast.SaleKind // how it was paid
 	RefBytes uint8             // length of Ref
 	State    holdfast.OrderState
 	// CountsPromo is true if the order counts towards the usage limit of its promotion code. If the order has a payment
@@ -190,10 +205,13 @@ type orderDetails struct {
 
 	Refunded          ticketSet
 	RefundedWithEvent ticketSet // part of Refunded: refunded after the event was cancelled
-	RefundUnsent      ticketSet // part of Refunded: money is owed for them, and is not yet in a refund effect
 	Returned          ticketSet // tickets whose seats went back on sale
 	ForResale         ticketSet // part of Returned: not refunded until their seats are sold again
-	Moved             ticketSet // part of Returned: replaced by tickets for another date, whose refund is theirs
+	Exchanged         ticketSet // part of Returned: replaced by tickets of a linked order
+
+	Refunds  container.Chain // in state.refunds: those that were granted on this order
+	Payments container.Chain // in state.manualPayments
+	Links    container.Chain // in state.links
 
 	NewestTransfer uint32 // slot in state.transfers of the latest offer of a ticket; 0: none
 
@@ -210,18 +228,9 @@ type orderDetails struct {
 	// TicketVersion starts at 0, and increases when the buyer's email address is corrected. Order links depend on
 	// it, and the buyer's tickets get new versions, so the links and codes that were mailed to the old address stop working.
 	TicketVersion uint16
-	PayerDisputed bool // the order came from a move, and the payment for its tickets is disputed
-	PayerByHand   bool // the order came from a move, and its tickets were not paid through the provider
-	PayerOwes     bool // the order came from a move, and its refund is part of the payer's ManualRefundDue
-
-	// The last fields are used only by orders without a payment record, such as invoiced ones.
-	Cashier          uint16              // who sold the order: see event.cashierNumber
-	Invoiced         bool                // it was sold with an open invoice
-	InvoiceOpen      bool                // the buyer has yet to pay RemainingMinor and Kept
-	InvoiceWay       holdfast.PaymentWay // how an invoice that was open was paid; 0 until then
-	InvoiceCashier   uint16              // who recorded that
-	ManuallyRefunded int64               // what the organizer has refunded directly, for example by bank transfer
-	ManualRefundDue  int64               // what the organizer still has to refund because the event was cancelled
+	Cashier       uint16 // who sold the order: see event.cashierNumber
+	Invoiced      bool   // it was sold with an open invoice: see invoiceDue
+	ChangeHolds   uint8  // how often its buyer has held seats for a change
 }
 
 // ref returns the provider's id of the order's payment, or the reference of its invoice.
@@ -287,7 +296,7 @@ type event struct {
 	// The event's records, which are derived: see byevent.go. A StateView shares the slices, so only append to them.
 	orders            []uint32      // slots in state.orders, in the order of sale
 	changes           []orderChange // sorted by number: see orderfeed.go
-	manualRefunds     []uint32      // indexes in state.manualRefunds, oldest first
+	problems          openProblems
 	payments, effects container.List
 
 	ordersByTrait     traitIndex // a StateView must not use it
@@ -465,27 +474,22 @@ type paymentRecord struct {
 
 	Quote eventspec.Quote // price breakdown when the attempt began; an unmatched payment has only a total
 
-	// The next fields say what became of the payment's money. Together with the value of its order, they must satisfy
-	// the equation on the type Ledger.
+	// The next fields say what became of the payment's money. Together with its refunds and the value of its order, they
+	// must satisfy the equation on holdfast.Ledger.
 	Captured       int64
-	Owed           int64 // refunds that are granted but not yet completed
-	Refunded       int64
 	ChargedBack    int64
 	ChargebackLoss int64 // the organizer's loss when chargebacks exceed what is left of the payment
 
 	Disputes [holdfast.DisputesMax]disputeRecord
 
-	// The next three amounts are derived, and are not stored in snapshots. A payment can have several refunds in the
-	// outbox: the current one (see Effect), and earlier ones that are pending at the bank or have failed.
-	EarlierRefunds   int64 // part of Owed: the sum of those earlier refunds
-	FailedRefunds    int64 // part of Owed: refunds that failed permanently
-	ManuallyRefunded int64 // part of Refunded: what the organizer paid back outside the provider
-
 	StartedMs int64 // wall clock at the start of the payment
 	EndedMs   int64 // wall-clock time at which the payment ended, or 0
 
-	Order  uint32 // slot in state.orders; 0: the payment has no order
-	Effect uint32 // slot in state.effects of the payment's current effect; 0: none
+	Order uint32 // slot in state.orders; 0: the payment has no order
+	// Effect is the slot in state.effects of the payment's current effect; 0: none. Earlier refunds that are pending at
+	// the bank, or have failed, have further ones.
+	Effect  uint32
+	Refunds container.Chain // in state.refunds: those from this payment that its own order does not list
 	// Seats says which units the payment is for: it is the slot of their list in state.chunks. It is set only if the
 	// provider captures automatically. Such a payment can arrive after the hold has ended, and may then still buy these
 	// units.
@@ -525,8 +529,8 @@ type effectRecord struct {
 	BlocksSeats bool                        // whether seats stay unavailable to other buyers until this effect is done
 	CodeBytes   uint8                       // length of Code
 	Message     uint8                       // for NotificationMessage, the number of the event's message
-	_           [2]uint8
-	Code        [errorCodeBytesMax]byte // error code of the last try
+	Refund      uint16                      // the number of the refund that a message is about, or 0
+	Code        [errorCodeBytesMax]byte     // error code of the last try
 
 	// Offer is the hold offered to a waitlisted buyer, for NotificationOffered. For a mail to a friend of the buyer, it is
 	// the id of their transfer, and for one to an entrant of a ballot, that of their entry.
@@ -553,16 +557,9 @@ const (
 
 func (x *effectRecord) lastCode() []byte { return x.Code[:x.CodeBytes] }
 
-// manualRefund records a refund that the organizer paid outside the payment provider, for example by bank transfer.
-// These records are never changed or deleted.
-type manualRefund struct {
-	Payment     uint32 // slot in state.payments of the refunded payment; 0 if the order has no payment record
-	Order       uint32 // slot in state.orders; set only if Payment is 0
-	AtMs        int64  // when the refund was recorded, in Unix milliseconds
-	AmountMinor int64
-	Way         holdfast.PaymentWay
-	Author      string // who recorded it: see command.AuthorRange
-	Reference   string
+func (x *effectRecord) setCode(code string) {
+	x.Code = [errorCodeBytesMax]byte{}
+	x.CodeBytes = uint8(copy(x.Code[:], code))
 }
 
 // promoRecord counts the uses of a promotion code. It exists only while Uses is above 0.

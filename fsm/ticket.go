@@ -74,6 +74,15 @@ func (s *state) allTickets(o *orderRecord) (all ticketSet) {
 	return all
 }
 
+// openTickets returns the tickets that are not refunded, exchanged or cancelled. Those that wait for their resale are open.
+func (s *state) openTickets(o *orderRecord) ticketSet {
+	if o.Details == 0 {
+		return s.allTickets(o)
+	}
+	details := s.orderDetails.At(o.Details)
+	return s.allTickets(o) &^ details.Refunded &^ (details.Returned &^ details.ForResale)
+}
+
 // billLines returns what each unit of a hold costs if the hold is sold for q. Quotes and sales both use it. The result
 // reuses buffer.
 func (e *event) billLines(h *holdRecord, q *eventspec.Quote, buffer []eventspec.Line) []eventspec.Line {
@@ -124,10 +133,10 @@ func (s *state) appendTicket(list *ticketList, t ticketRecord) {
 }
 
 // selectTickets returns the tickets of an order that have the given seats, or all its tickets if there are no seats.
-// Refunded and moved tickets do not count; those that wait for their resale do. ok is false if a seat has no such ticket,
+// Refunded and exchanged tickets do not count; those that wait for their resale do. ok is false if a seat has no such ticket,
 // or is listed twice.
 func (s *state) selectTickets(o *orderRecord, seats []holdfast.SeatIndex) (set ticketSet, ok bool) {
-	own := s.ownTickets(o)
+	own := s.openTickets(o)
 	found := 0
 	for index, t := range s.ticketsOf(o) {
 		if own.has(index) && (len(seats) == 0 || slices.Contains(seats, t.Seat)) {
@@ -158,8 +167,8 @@ func (m *Machine) reseatTickets(order uint32, tickets ticketSet, from, to []hold
 // ticketStatus decides whether the order's ticket with this index can be used. Nothing else may decide that.
 func (s *state) ticketStatus(o *orderRecord, details *orderDetails, index int) holdfast.TicketStatus {
 	switch {
-	case details.Moved.has(index):
-		return holdfast.TicketMoved
+	case details.Exchanged.has(index):
+		return holdfast.TicketExchanged
 	case (details.Refunded &^ details.RefundedWithEvent).has(index):
 		return holdfast.TicketRefunded
 	case s.events[s.holds.At(o.Hold).Event].spec.Status == eventspec.StatusCancelled:
@@ -174,12 +183,16 @@ func (s *state) ticketStatus(o *orderRecord, details *orderDetails, index int) h
 	return holdfast.TicketValid
 }
 
-// isDisputed reports whether a dispute of the order's payment, or of its payer's, is open or was lost.
+// isDisputed reports whether a dispute of a payment that has paid for the order is open or was lost.
 func (s *state) isDisputed(o *orderRecord) bool {
-	if o.Payment == 0 {
-		return o.Details != 0 && s.orderDetails.At(o.Details).PayerDisputed
+	if o.Details != 0 {
+		for link := range s.links.Backward(s.orderDetails.At(o.Details).Links) {
+			if link.Suspends {
+				return true
+			}
+		}
 	}
-	return s.payments.At(o.Payment).suspendsTickets()
+	return o.Payment != 0 && s.payments.At(o.Payment).suspendsTickets()
 }
 
 // view returns the part of a ticket's view that a quote shows too. q has the totals of its order.

@@ -88,8 +88,8 @@ func TestASeatThatACodeGivesAwayIsRefundedInFull(t *testing.T) {
 func TestTheTillCountsAPayoutInItsOwnWay(t *testing.T) {
 	s := newCheckout(t)
 	order := s.paidOrder("pi", 0)
-	s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundBuyer, Way: holdfast.InCash})
-	equal(t, "takings", s.takings(0, math.MaxInt64), "[{ cash eur 0 0 0 0 5000}]")
+	s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundBuyer, Method: holdfast.InCash})
+	equal(t, "takings", s.takings(0, math.MaxInt64), "[{ cash eur 0 0 0 0 0 5000}]")
 }
 
 func TestStaffCanLeaveOutTheFees(t *testing.T) {

@@ -382,11 +382,13 @@ func (s *paymentTranscript) showState() (lines []string) {
 		if o.Disputed {
 			line += ", disputed"
 		}
-		for _, r := range o.FailedRefunds {
+		for _, r := range o.RefundsIn(holdfast.RefundHasFailed) {
 			line += fmt.Sprintf(", refund of %d failed", r.AmountMinor)
 		}
-		for _, r := range o.ManualRefunds {
-			line += fmt.Sprintf(", %d returned by %s", r.AmountMinor, r.Reference)
+		for _, r := range o.RefundsIn(holdfast.RefundIsPaid) {
+			if r.Method.IsManual() {
+				line += fmt.Sprintf(", %d returned by %s", r.AmountMinor, r.Reference)
+			}
 		}
 		lines = append(lines,
 			line+map[bool]string{true: ", valid"}[slices.ContainsFunc(o.Tickets, holdfast.Ticket.Valid)])

@@ -106,7 +106,7 @@ func (m *Machine) captureUnmatched(payment uint32, amount int64) {
 		return
 	}
 	m.deletePersonAfter(&p)
-	m.editPayment(payment).Owed = amount
+	m.storeRefund(payment, m.state.newProviderRefund(payment, 0, amount))
 	m.requireBalance(payment)
 	m.enqueueRefund(payment)
 }

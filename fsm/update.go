@@ -283,8 +283,9 @@ func (m *Machine) planSeats(e *event, u *update) *explanation {
 func (m *Machine) checkDays(e *event, u *update) *explanation {
 	limits := u.next.DayLimits()
 	used := limits.Used(e.units.Stock())
+	twice := m.placesCountedTwice(e, &limits)
 	for day, capacity := range limits.Capacity {
-		if used[day] > int(capacity) {
+		if used[day]-twice[day] > int(capacity) {
 			return conflict(fmt.Sprintf("days[%d].capacity", day), "buyers have %d tickets for %s, so it needs as many places",
 				used[day], u.next.Days[day].Name)
 		}

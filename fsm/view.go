@@ -111,7 +111,7 @@ func (m *Machine) eventView(e *event) view.Event {
 		Holds: int(e.holdCount), Orders: len(e.orders), Waitlisted: len(e.waitlist), Over: e.life.Over,
 		Offloaded: m.offloaded,
 		Dates:     m.state.datesOf(e), FirstDate: e.life.FirstDate,
-		Suspended: m.state.pausedAfterRestore,
+		Suspended: m.state.pausedAfterRestore, AccountDisconnected: m.state.lacksAccount(e),
 	}
 	for i, price := range v.Prices {
 		v.FullPrices = append(v.FullPrices, e.spec.FullPrice(holdfast.TierIndex(i/e.spec.PriceTypes()), price))
@@ -151,7 +151,12 @@ func (m *Machine) Hold(id holdfast.HoldID) (holdfast.Hold, bool) {
 	}
 	h := m.state.holds.At(slot)
 	e := m.state.events[h.Event]
-	tickets, orderFee, _ := m.state.billView(h, m.currentQuote(e, h))
+	quote := m.currentQuote(e, h)
+	if r, ok := m.pendingChangeOf(id); ok {
+		plan, _ := m.planChangeOfHold(e, h, r)
+		quote = plan.quote
+	}
+	tickets, orderFee, _ := m.state.billView(h, quote)
 	return holdfast.Hold{
 		Tickets:   tickets,
 		OrderFee:  orderFee,
@@ -197,7 +202,6 @@ func (s *state) orderView(slot uint32) holdfast.Order {
 		Amount:         e.money(details.Quote.TotalMinor),
 		SaleKind:       o.Kind,
 		Cashier:        e.cashier(details.Cashier),
-		InvoiceOpen:    details.InvoiceOpen,
 		Payment:        string(o.ref()),
 		Attempt:        h.Attempt,
 		SoldAt:         holdfast.WallTime(o.SoldAtMs),
@@ -213,27 +217,19 @@ func (s *state) orderView(slot uint32) holdfast.Order {
 		Entries:        s.entryViews(o, &details),
 		Transfers:      s.transferViews(&details),
 		Disputed:       s.isDisputed(o),
-		PayerByHand:    details.PayerByHand,
-		PayerOwes:      details.PayerOwes,
+		Links:          s.linkViews(&details),
+		Payments:       s.paymentViews(o, &details),
+		Refunds:        s.refundViews(o, &details),
 		Amounts:        details.Quote.Amounts(),
 		OrderFee:       details.Quote.AmountsOf(details.Quote.OrderFee()),
 	}
-	e.addMovesToView(&v)
+	v.Balance = s.balanceOf(o, &details, v.Refunds)
+	v.Status = s.statusOf(o, &details, &v.Balance)
+	v.InvoiceOpen = details.Invoiced && v.Balance.DueMinor > 0
+	s.addActionsToView(slot, &details, &v)
 	v.ReturnUntil = holdfast.WallTime(s.returnUntilMs(e, slot))
 	if o.Payment != 0 {
-		p := s.payments.At(o.Payment)
-		v.Ledger = s.ledgerOf(p)
-		v.FailedRefunds = s.failedRefundsOf(o.Payment)
-	} else {
-		v.Ledger = holdfast.Ledger{
-			Owed:             details.ManualRefundDue,
-			Refunded:         details.ManuallyRefunded,
-			ManuallyRefunded: details.ManuallyRefunded,
-			RetainedFees:     details.Kept.minor(),
-		}
-	}
-	if v.Ledger.ManuallyRefunded != 0 {
-		v.ManualRefunds = s.manualRefundsOf(slot)
+		v.Ledger = s.ledgerOf(s.payments.At(o.Payment))
 	}
 	return v
 }
@@ -438,15 +434,22 @@ func (sv *StateView) Sales(id holdfast.EventID, layout *eventspec.Layout, dayOf 
 			tally.HoldsPaying++
 		}
 	}
-	for o := range sv.Orders(id) {
-		tally.AddOrder(&o, dayOf)
+	paidOnline := int64(0) // what orders without a payment have got of those of linked orders
+	for slot, o := range s.ordersOf(e) {
+		tally.AddOrder(new(s.orderView(slot)), dayOf)
+		for link := range s.links.Backward(s.detailsOf(o).Links) {
+			if o.Payment == 0 && link.Method == holdfast.Online {
+				paidOnline += link.HeldMinor
+			}
+		}
 	}
 	ledger := s.eventLedger(e)
 	tally.Balance = view.Balance{
 		KeptMinor:      tally.KeptMinor(),
 		PendingMinor:   ledger.Owed,
 		ByHandMinor:    ledger.ManuallyRefunded,
-		OutsideMinor:   ledger.PaidElsewhere,
+		OutsideMinor:   ledger.PaidElsewhere - paidOnline,
+		ExchangedMinor: ledger.Exchanged - paidOnline,
 		CapturingMinor: ledger.Capturing,
 		OverdrawnMinor: ledger.ChargebackLoss,
 		ProviderMinor:  ledger.Captured - (ledger.Refunded - ledger.ManuallyRefunded) - ledger.ChargedBack,

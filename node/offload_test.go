@@ -266,9 +266,11 @@ func TestEventIsOffloadedAfterItsEndAndAgainAfterAReload(t *testing.T) {
 		c.expect(holdfast.OK, f.shard, &command.PutEvent{Header: f.head(), Spec: spec})
 		c.expect(holdfast.OK, f.shard, &command.SetSale{Header: f.head(), State: holdfast.SaleOpen})
 		f.sell(2)
-		f.orders = f.ordersOn(0)
 		for range 2 {
 			time.Sleep(9 * time.Minute)
+			if f.orders == nil { // their tickets allow less since the end
+				f.orders = f.ordersOn(0)
+			}
 			if f.coldOn(0) != nil {
 				t.Fatal("the event left memory early")
 			}

@@ -31,7 +31,7 @@ var nodeAnswers = query.Table(
 	query.Answer(query.HoldObstacle, (*reading).holdObstacle),
 	query.Answer(query.Plan, (*reading).plan),
 	query.Answer(query.WishChoices, (*reading).wishChoices),
-	query.Answer(query.RefundPreview, (*reading).refundPreview),
+	query.Answer(query.ChangePreview, (*reading).changePreview),
 	query.Answer(query.Sales, (*reading).sales),
 	query.Answer(query.Takings, (*reading).takings),
 	query.Answer(query.Ledger, (*reading).ledger),

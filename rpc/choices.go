@@ -1,7 +1,6 @@
 package rpc
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm"
@@ -22,27 +21,49 @@ const (
 )
 
 func (r *reading) wishChoices(c *query.Call, q query.WishChoicesRequest) (choices []holdfast.WishChoice, err error) {
+	_, err = r.search(c, func(m *fsm.Machine) (found bool) {
+		choices, found = m.WishChoices(c.Event, &q)
+		return found
+	})
+	return choices, err
+}
+
+func (r *reading) changePreview(c *query.Call, q query.ChangeRequest) (quote holdfast.ChangeQuote, _ error) {
+	hasRun, err := r.search(c, func(m *fsm.Machine) bool {
+		quote = m.PreviewChange(c.Event, &q)
+		return quote.Refused != holdfast.EventUnknown
+	})
+	if err == nil && !hasRun {
+		err = &holdfast.Error{Kind: holdfast.Unavailable, Message: "the shard is busy searching for seats: try again"}
+	}
+	return quote, err
+}
+
+// search runs a read that searches for seats, in the turn of the event's organization. run reports whether the shard has the
+// event. hasRun is false if the turn has not come in time.
+func (r *reading) search(c *query.Call, run func(*fsm.Machine) bool) (hasRun bool, err error) {
 	var assignment directory.Assignment
 	_, err = r.node.ReadDirectory(r.ctx, true, func(m *directory.Machine) { assignment, _ = m.ByID(c.Event) })
 	if err == nil && !c.Stale { // before the turn, so that waiting reads share the proof of leadership
 		r.ctx, _, err = r.node.Linearize(r.ctx, c.Shard)
 	}
 	if err != nil {
-		return nil, err
+		return false, err
 	}
 	found := true
 	r.meters.of(assignment.Organization).inTurn(r.ctx.Done(), func() (took time.Duration) {
 		r.at, err = r.node.ReadAlone(r.ctx, c.Shard, c.Stale, func(m *fsm.Machine) {
 			began := time.Now()
-			choices, found = m.WishChoices(c.Event, &q)
+			found = run(m)
 			took = time.Since(began)
 		})
+		hasRun = true
 		return took
 	})
-	if err != nil || !found {
-		return nil, cmp.Or(err, query.NotFound("event", c.Event))
+	if err == nil && !found {
+		err = query.NotFound("event", c.Event)
 	}
-	return choices, nil
+	return hasRun, err
 }
 
 // inTurn calls search, unless the organization's turn does not come in time. search returns how long it has stopped a shard.

@@ -6,7 +6,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/store/coldstore"
 	"github.com/holdfast-db/holdfast/node"
@@ -52,23 +51,6 @@ func (r *reading) findsNoColdOrders(c *query.Call) (none bool) {
 		return none
 	}
 	return look(true) && (c.Stale || look(false))
-}
-
-// refundPreview asks the date of the order, and then, if one of them is offloaded, the date that has paid for its tickets.
-// An offloaded date does not change, so the two answers fit together.
-func (r *reading) refundPreview(c *query.Call, refund command.Refund) (p holdfast.RefundPreview, err error) {
-	refund.Event = c.Event
-	var claim *fsm.RefundClaim
-	r.at, err = r.node.Read(r.ctx, c.Shard, c.Stale, func(m *fsm.Machine) { p, claim = m.PreviewRefund(&refund) })
-	if err == nil && p.Refused == holdfast.EventUnknown {
-		return p, query.NotFound("event", c.Event)
-	}
-	if err == nil && claim != nil {
-		_, err = r.node.Read(node.ForEvent(r.ctx, claim.Event), c.Shard, true, func(m *fsm.Machine) {
-			p = m.PreviewClaim(&refund, claim)
-		})
-	}
-	return p, err
 }
 
 // answerFromView answers a read from a view, which gets those of other dates of the show if it asks for them.

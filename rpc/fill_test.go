@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // filler generates test values in which every exported field, including nested ones, has a distinct value. This exposes
@@ -46,7 +47,12 @@ func init() {
 		reflect.TypeFor[holdfast.EffectState](): oneOf(holdfast.EffectPending, holdfast.EffectDeadLettered),
 		reflect.TypeFor[holdfast.EffectResult](): oneOf(holdfast.EffectDone, holdfast.EffectFailed,
 			holdfast.EffectRetry),
-		reflect.TypeFor[holdfast.PaymentWay]():   oneOf(holdfast.InCash, holdfast.ByTransfer),
+		reflect.TypeFor[holdfast.PaymentMethod](): oneOf(holdfast.InCash, holdfast.ByTransfer),
+		reflect.TypeFor[command.StaffHold](): func(f *filler) any {
+			return command.StaffHold{Types: []holdfast.PriceTypeIndex{1}, SpecVersion: uint32(f.next()),
+				Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}},
+				Change:     command.OrderChange{Order: filled[holdfast.OrderID](f), Tickets: []holdfast.TicketNumber{2}}}
+		},
 		reflect.TypeFor[holdfast.RefundReason](): oneOf(holdfast.RefundBuyer, holdfast.RefundOrganizer),
 		reflect.TypeFor[holdfast.DisputeState](): oneOf(holdfast.DisputeOpened, holdfast.DisputeWon,
 			holdfast.DisputeLost),

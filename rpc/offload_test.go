@@ -144,8 +144,8 @@ func TestClientsDoNotNoticeAnOffload(t *testing.T) {
 		o, err := c.GetOrder(ctx, event, orders[0].ID)
 		must(t, err)
 		time.Sleep(5 * time.Second)
-		if o.Ledger.ManuallyRefunded != 2500 || !isOffloaded(t, c, event) {
-			t.Errorf("the order has the ledger %+v, or a new leader has reloaded the event", o.Ledger)
+		if o.Balance.RefundedMinor != 2500 || !isOffloaded(t, c, event) {
+			t.Errorf("the order has the balance %+v, or a new leader has reloaded the event", o.Balance)
 		}
 	})
 }

@@ -265,13 +265,13 @@ func testPayments(t *testing.T, w *wire) {
 		Amount                 holdfast.Money
 		ReturnSeats, NoTickets bool
 		EvenIfUsed             bool
-		Way, ExpectedPaidOut   holdfast.PaymentWay
+		Method, ExpectedMethod holdfast.PaymentMethod
 		ExpectedMinor          int64
 	}
 	refundOf := func(q refund) *command.Refund {
 		cmd := &command.Refund{Header: command.Header{ID: q.ID, Event: q.Event.ID, IdempotencyKey: q.Key},
 			Order: q.Order, Reason: q.Reason, ManualReference: q.Reference, Amount: q.Amount, NoTickets: q.NoTickets,
-			EvenIfUsed: q.EvenIfUsed, Way: q.Way, ExpectedMinor: q.ExpectedMinor, ExpectedPaidOut: q.ExpectedPaidOut}
+			EvenIfUsed: q.EvenIfUsed, Method: q.Method, ExpectedMinor: q.ExpectedMinor, ExpectedMethod: q.ExpectedMethod}
 		if !q.NoTickets { // it excludes these
 			cmd.Seats = q.Seats
 			cmd.ReturnSeats = q.ReturnSeats
@@ -321,19 +321,24 @@ func testPayments(t *testing.T, w *wire) {
 			Block: q.Block}
 	}, nothing)
 	type manual struct {
-		Way       holdfast.PaymentWay
+		Method    holdfast.PaymentMethod
 		Event     holdfast.EventRef
-		Refund    holdfast.EffectID
+		Effect    holdfast.EffectID
+		Order     holdfast.OrderID
+		Refund    uint16
 		Reference string
 	}
 	claims(t, w, plain(func(c *client.Client, ctx context.Context, q manual) error {
-		return conn.Of(c).Send(ctx, q.Event, &command.MarkRefunded{Effect: q.Refund, Reference: q.Reference, Way: q.Way})
+		return conn.Of(c).Send(ctx, q.Event, &command.MarkRefunded{Effect: q.Effect, Order: q.Order, Refund: q.Refund,
+			Reference: q.Reference, Method: q.Method})
 	}), func(q manual) command.Command {
 		return &command.MarkRefunded{
 			Header:    head(holdfast.CommandID{}, q.Event),
-			Effect:    q.Refund,
+			Effect:    q.Effect,
+			Order:     q.Order,
+			Refund:    q.Refund,
 			Reference: q.Reference,
-			Way:       q.Way,
+			Method:    q.Method,
 		}
 	}, nothing)
 	type effect struct {

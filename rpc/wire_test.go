@@ -217,6 +217,7 @@ func possible(r *command.Result) {
 		b.Inside = false
 		b.Holder = holdfast.TransferID{}
 		b.PassedOnVersion = 0
+		b.Actions = 0
 		b.Days = 0
 		b.DaysEntered = 0
 	}

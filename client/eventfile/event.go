@@ -69,6 +69,8 @@ type Event struct {
 	Transfers *Transfers `yaml:"transfers,omitempty"`
 	// Whether buyers can return single tickets for resale. Without this block they cannot.
 	Resale *Resale `yaml:"resale,omitempty"`
+	// Exchanges and upgrades on the order's page.
+	Exchanges *Exchanges `yaml:"exchanges,omitempty"`
 	// When holders get the codes of their tickets. Without this block they get them at once.
 	TicketCodes TicketCodes `yaml:"ticket_codes,omitempty"`
 	// List of prices for different people, such as adult and child. Buyers choose one for each seat. The first type is

@@ -52,6 +52,7 @@ func linksOf(file, spec any) []link {
 			{&f.Waitlist, s},
 			{&f.Transfers, &s.Transfers},
 			{&f.Resale, &s.Resale},
+			{&f.Exchanges, &s.Exchanges},
 			{&f.TicketCodes, s},
 			{&f.PriceTypes, &s.Prices.Types},
 			{&f.Accessible, &s.Accessible},
@@ -109,6 +110,9 @@ func linksOf(file, spec any) []link {
 		s := spec.(*eventspec.Handover)
 		return []link{{&f.Enabled, &s.Enabled}, {&f.HoursBefore, &s.HoursBefore}}
 	case *Resale:
+		s := spec.(*eventspec.Handover)
+		return []link{{&f.Enabled, &s.Enabled}, {&f.HoursBefore, &s.HoursBefore}}
+	case *Exchanges:
 		s := spec.(*eventspec.Handover)
 		return []link{{&f.Enabled, &s.Enabled}, {&f.HoursBefore, &s.HoursBefore}}
 	case *PriceType:

@@ -16,6 +16,14 @@ type Resale struct {
 	HoursBefore uint16 `yaml:"until_hours_before,omitempty" max:"HoursBeforeMax" default:"until the start" example:"24"`
 }
 
+// Exchanges configures the exchanges that buyers make themselves.
+type Exchanges struct {
+	// Let buyers upgrade a ticket, or exchange it for another day or date. They pay the difference, or get it back.
+	Enabled bool `yaml:"enabled,omitempty"`
+	// Tickets can be exchanged until this many hours before their start.
+	HoursBefore uint16 `yaml:"until_hours_before,omitempty" max:"HoursBeforeMax" default:"until the start" example:"48"`
+}
+
 // TicketCodes configures when holders get the codes of their tickets.
 type TicketCodes struct {
 	// Pages, PDFs, wallet passes, emails and the API have no codes until this many hours before the start, or until the doors

@@ -20,10 +20,6 @@ holdfast order sell hamlet --seat 105/C/7 --seat 105/C/8 --price-type adult,chil
 holdfast order sell hamlet --best 4 --allocation press --by complimentary`,
 		},
 	)
-	// MarkInvoicePaid is refused with holdfast.InvoiceNotOpen if the order has no open invoice.
-	MarkInvoicePaid = define[InvoicePayment, Order](Row{Name: "markInvoicePaid",
-		Route: "POST /events/{event}/orders/{order}/invoice/paid", Roles: SeatManagers, Command: "order mark-paid",
-		Summary: "Record that the money of an open invoice has arrived"})
 	// CancelInvoice is refused with holdfast.InvoiceNotOpen if the order has no open invoice.
 	CancelInvoice = define[InvoiceCancellation, Order](Row{Name: "cancelInvoice",
 		Route: "POST /events/{event}/orders/{order}/invoice/cancel", Roles: SeatManagers, Command: "order cancel",
@@ -32,14 +28,6 @@ holdfast order sell hamlet --best 4 --allocation press --by complimentary`,
 	GetTakings = define[TakingsRequest, Takings](Row{Name: "getTakings", Route: "GET /takings", Roles: TakingsReaders,
 		Command: "order takings", Summary: "Show what each cashier has sold and paid out on one day, across events"})
 )
-
-// InvoicePayment says how the money of an invoice has arrived. It counts in the caller's takings of today.
-type InvoicePayment struct {
-	OrderAction
-	By string `json:"by,omitempty" help:"cash, card or transfer, the default"`
-	// The payment is refused with holdfast.AmountMismatch if another amount is due.
-	ExpectedMinor *int64 `json:"expected_minor,omitempty" help:"what has arrived: refuse it if another amount is due"`
-}
 
 // InvoiceCancellation cancels an order whose invoice is open.
 type InvoiceCancellation struct {
@@ -93,7 +81,7 @@ type TakingsRequest struct {
 	Day string `json:"-" query:"day" required:"true" help:"such as 2027-03-12, in the time zone of each event"`
 }
 
-// Takings has one total for each cashier, currency and way of payment.
+// Takings has one total for each cashier, currency and payment method.
 type Takings struct {
 	Day    string              `json:"day"`
 	Totals []view.CashierTotal `json:"totals"`

@@ -21,24 +21,24 @@ type OrderBasics struct {
 	// minutes, and shows the page without codes or forms.
 	URL string `json:"url,omitempty"`
 
+	// The first that applies of refund_failed, disputed, refund_due, refund_pending, unpaid, invoice_open, capturing, paid,
+	// exchanged, refunded and cancelled. Pages and reports show the same.
+	Status       string       `json:"status"`
 	State        string       `json:"state" jsonschema_extras:"enumOf=OrderState"`
 	Disputed     bool         `json:"disputed"`
 	TicketsValid bool         `json:"tickets_valid"` // at least one ticket has the status valid
 	Seats        []TicketSeat `json:"seats"`         // those of the tickets, except seats that are on sale again
 
-	Amount        holdfast.Money `json:"amount"`              // as sold; refunds do not change it
-	OrderFee      *Amounts       `json:"order_fee,omitempty"` // it and the tickets add up to the amount
-	OwedMinor     int64          `json:"owed_minor"`          // refunds that have not reached the buyer yet
-	RefundedMinor int64          `json:"refunded_minor"`      // refunds that have
-	// The part of OwedMinor whose refund has failed. The organizer must try again, or repay it some other way.
-	FailedRefundMinor int64 `json:"failed_refund_minor,omitempty"`
+	Amount   holdfast.Money `json:"amount"`              // as sold; refunds do not change it
+	OrderFee *Amounts       `json:"order_fee,omitempty"` // it and the tickets add up to the amount
+	holdfast.Balance
+
+	Links []OrderLink `json:"links,omitempty"` // the orders that exchanges and add-ons have linked to it, oldest first
 }
 
 // Order is an order with its buyer, its tickets and its ledger.
 type Order struct {
 	OrderBasics
-	// The state, unless refund_failed, disputed, refund_pending, invoice_open or moved applies.
-	Status string `json:"status"`
 
 	Buyer   string   `json:"buyer"`
 	Name    string   `json:"name,omitempty"`
@@ -47,23 +47,18 @@ type Order struct {
 	Answers []Answer `json:"answers,omitempty"`
 	Billing *Billing `json:"billing,omitempty"` // if an invoice was asked for
 
-	Kind            string           `json:"kind"`
-	Cashier         string           `json:"cashier,omitempty"`           // who sold it at the box office
-	InvoiceDueMinor int64            `json:"invoice_due_minor,omitempty"` // what is still to be paid of an open invoice
-	Payment         string           `json:"payment,omitempty"`
-	Attempt         holdfast.Attempt `json:"attempt,omitempty"`
-	Promo           string           `json:"promo,omitempty"`
+	Kind    string           `json:"kind"`
+	Cashier string           `json:"cashier,omitempty"` // who sold it at the box office
+	Payment string           `json:"payment,omitempty"`
+	Attempt holdfast.Attempt `json:"attempt,omitempty"`
+	Promo   string           `json:"promo,omitempty"`
 
-	LineItems        []LineItem `json:"line_items,omitempty"`
-	CapturedMinor    int64      `json:"captured_minor"`
-	ChargedBackMinor int64      `json:"charged_back_minor"`
+	LineItems     []LineItem `json:"line_items,omitempty"`
+	CapturedMinor int64      `json:"captured_minor"`
 
-	FailedRefunds []FailedRefund `json:"failed_refunds,omitempty"` // their amounts count towards owed_minor
-	ManualRefunds []ManualRefund `json:"manual_refunds,omitempty"` // their amounts count towards refunded_minor
+	Payments []OrderPayment `json:"payments"` // oldest first, like Refunds
+	Refunds  []OrderRefund  `json:"refunds"`
 
-	// If the tickets came from another date: the order that has paid for them, and from which their refunds come.
-	PaidBy  *DateMove  `json:"paid_by,omitempty"`
-	MovedTo []DateMove `json:"moved_to,omitempty"` // the orders that replace tickets of this one, oldest first
 	// Only in the answer to a sale of more tickets than an order can have: the codes of the other orders, and what
 	// all cost together.
 	SoldWith       []string `json:"sold_with,omitempty"`
@@ -95,22 +90,6 @@ type Answer struct {
 	Question string `json:"question"`
 	Seat     string `json:"seat,omitempty"` // if it was asked for each ticket
 	Answer   string `json:"answer"`
-}
-
-// FailedRefund is a refund that the provider has not made.
-type FailedRefund struct {
-	Effect      string `json:"effect"`
-	AmountMinor int64  `json:"amount_minor"`
-	Code        string `json:"code,omitempty"`
-}
-
-// ManualRefund is a refund that the organizer paid outside the provider, for example by bank transfer.
-type ManualRefund struct {
-	At          string `json:"at"`
-	AmountMinor int64  `json:"amount_minor"`
-	By          string `json:"by"` // cash, card or transfer
-	Author      string `json:"author,omitempty"`
-	Reference   string `json:"reference"`
 }
 
 // Seat is a seat's number and its name, such as "101, row A, seat 12".
@@ -161,6 +140,9 @@ type Ticket struct {
 	Status  string     `json:"status" jsonschema_extras:"enumOf=TicketStatus"`
 	Version uint32     `json:"version"` // rises when the ticket moves or is reissued; the code of a lower one is not valid
 	Seat    TicketSeat `json:"seat"`
+	// What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange,
+	// staff_reseat and staff_refund.
+	Actions []string `json:"actions"`
 	// Days has the names of the days on each of which it enters, if the event lists days.
 	Days []string `json:"days,omitempty"`
 }

@@ -80,13 +80,14 @@ type OrderSearch struct {
 	Limit  int    `json:"-" query:"limit"`
 	// Parts of a name or an address, a seat or a row, the code of an order or a ticket, or a payment's reference.
 	Query string `json:"query,omitempty"`
-	// One of capturing, paid, unpaid, refunded, cancelled, disputed, refund_pending and refund_failed.
+	// One of capturing, paid, unpaid, refunded, cancelled, exchanged, disputed, refund_due, refund_pending,
+	// refund_failed and invoice_open.
 	State string `json:"state,omitempty"`
 }
 
 // OrderStates lists the states that a search can ask for. Do not modify it.
-var OrderStates = []string{"capturing", "paid", "unpaid", "refunded", "cancelled", "disputed", "refund_pending",
-	"refund_failed", "invoice_open"}
+var OrderStates = []string{"capturing", "paid", "unpaid", "refunded", "cancelled", "exchanged", "disputed", "refund_due",
+	"refund_pending", "refund_failed", "invoice_open"}
 
 // ExportOrders downloads all orders that match, from one consistent state. Viewers do not get the buyers.
 var ExportOrders = define[OrderExport, File](Row{Name: "exportOrders", Route: "POST /events/{event}/orders/export",
@@ -117,9 +118,8 @@ With --reason buyer the event's rules decide whether fees are kept; with --reaso
 --key or --command-id to repeat one whose result is unknown. With --seat, --ticket or --all the buyer gets the amount
 instead of what the tickets cost. Without any of the four, all tickets are refunded.
 
-With --by-hand you have returned the money yourself, and the provider is not asked. For a refund that has failed, use
-"payments mark-refunded". Add --owed to record only what a cancellation or a return left you owing for an order that
-was not paid online; its other tickets stay valid.`,
+With --by-hand you have returned the money yourself, and the provider is not asked. For a refund that is due
+or has failed, use "order pay-out".`,
 	Example: `holdfast order refund hamlet K7M3QXA --seat 105/A/2 --reason organizer --keep-seats
 holdfast order refund hamlet K7M3QXA --ticket 2 --preview
 holdfast order refund hamlet K7M3QXA --amount 5.00`,
@@ -132,7 +132,7 @@ var PreviewRefund = define[RefundRequest, RefundPreview](
 		Summary: "Show what a refund would give the buyer"},
 )
 
-// RefundRequest has one of all, tickets and seats, or only an amount, or owed.
+// RefundRequest has one of all, tickets and seats, or only an amount.
 type RefundRequest struct {
 	OrderAction
 
@@ -149,13 +149,11 @@ type RefundRequest struct {
 	Reason string `json:"reason,omitempty" help:"who asked: buyer, the default, or organizer"`
 	// The reference of your own transfer or cash payment, without the buyer's name. The provider then refunds nothing.
 	ManualReference string `json:"manual_reference,omitempty" cli:"by-hand" help:"the reference of your transfer or cash payment, without the buyer's name"`
-	// With ManualReference: refund nothing new, but record that you have paid out what a cancellation or a return left
-	// you owing for an order that was not paid online. The order's other tickets stay valid.
-	Owed      bool   `json:"owed,omitempty" help:"with --by-hand: refund nothing new, and record that what you owed is paid"`
-	CommandID string `json:"command_id,omitempty" help:"repeats the command of an unknown outcome, if it had no key"`
-	// The Amount and the PaidOut of a preview. The refund is refused with holdfast.AmountMismatch if it would now have others.
-	ExpectedMinor   *int64 `json:"expected_minor,omitempty" help:"refuse it unless the buyer gets this amount, as in a preview"`
-	ExpectedPaidOut string `json:"expected_paid_out,omitempty" help:"with the expected amount: the way of paying out that the preview named, if any"`
+	CommandID       string `json:"command_id,omitempty" help:"repeats the command of an unknown outcome, if it had no key"`
+	// The amount of a preview, and the method of its first payout with the state paid.
+	// The refund is refused with holdfast.AmountMismatch if it would now have others.
+	ExpectedMinor  *int64 `json:"expected_minor,omitempty" help:"refuse it unless the buyer gets this amount, as in a preview"`
+	ExpectedMethod string `json:"expected_paid_out,omitempty" help:"with the expected amount: the method by which the preview had you pay out, if any"`
 }
 
 // RefundPreview is what a refund would do.
@@ -167,14 +165,13 @@ type RefundPreview struct {
 	Used     []string     `json:"used,omitempty"`
 	Inside   []string     `json:"inside,omitempty"`
 	PassedOn []string     `json:"passed_on,omitempty"`
-	Parts    []RefundPart `json:"parts"` // they add up to the amount
-	// How staff pay the money out. It is empty if the provider does, or if an invoice is lowered.
-	PaidOut string `json:"paid_out,omitempty" jsonschema:"enum=cash,enum=card,enum=transfer"`
+	Parts    []RefundPart `json:"parts"`             // they add up to the amount
+	Payouts  []Payout     `json:"payouts,omitempty"` // how the money goes back; the rest of the amount lowers an open invoice
 }
 
 // RefundPart is a part of a refund's amount.
 type RefundPart struct {
-	Kind        string `json:"kind"`           // ticket, order_fee, kept_fees, credit or rounding
+	Kind        string `json:"kind"`           // ticket, order_fee, kept_fees, kept_price, credit, chargeback or rounding
 	Seat        string `json:"seat,omitempty"` // of a ticket
 	AmountMinor int64  `json:"amount_minor"`   // negative for what the buyer does not get
 }
@@ -202,11 +199,12 @@ var MailOrder = define[OrderAction, Order](Row{Name: "mailOrder", Route: "POST /
 	Needs:   MasterKeys,
 })
 
-// ChangeBuyer corrects the buyer and mails the order. A new address makes earlier links and codes invalid.
+// ChangeBuyer corrects the buyer, also in linked orders, and mails the order.
+// A new address makes earlier links and codes invalid.
 var ChangeBuyer = define[BuyerChange, Order](
 	Row{Name: "changeBuyer", Route: "POST /events/{event}/orders/{order}/buyer",
 		Roles: OrderEditors, Command: "order change",
-		Summary: "Correct the buyer's name or address"},
+		Summary: "Correct the buyer's name or address, or issue or correct their invoice"},
 )
 
 // BuyerChange has the values to replace.
@@ -214,4 +212,23 @@ type BuyerChange struct {
 	OrderAction
 	Name string `json:"name,omitempty"`
 	Mail string `json:"mail,omitempty"`
+	// The addressee of the invoice. With it, the order's receipt is an invoice, under the same number.
+	Billing *Billing `json:"billing,omitempty" cli:"-"`
+}
+
+// EraseBuyer erases the name, address and answers of an order's buyer for good: in this order, in its linked orders, and
+// wherever the organization has the same address, such as in other orders, waitlists and ballots. Tickets and amounts stay.
+// It is safe to repeat.
+var EraseBuyer = define[OrderRef, Erasure](Row{Name: "eraseBuyer", Route: "POST /events/{event}/orders/{order}/erase-buyer",
+	Roles: Owners, Command: "order erase-buyer",
+	Summary: "Erase a buyer's personal data for good, in all of their orders with you",
+	Needs:   MasterKeys,
+})
+
+// Erasure says what was erased.
+type Erasure struct {
+	Records int `json:"records"` // orders, holds, transfers, and entries of waitlists and ballots
+	Events  int `json:"events"`
+	// False if a node is down. It destroys its keys when it is back.
+	Complete bool `json:"complete"`
 }

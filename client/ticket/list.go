@@ -51,7 +51,7 @@ func statusOf(refusal string) holdfast.TicketStatus {
 	if refusal == "" {
 		return holdfast.TicketValid
 	}
-	for status := holdfast.TicketUnpaid; status <= holdfast.TicketMoved; status++ {
+	for status := holdfast.TicketUnpaid; status <= holdfast.TicketExchanged; status++ {
 		t := holdfast.DoorTicket{Status: status}
 		if t.Verdict(t.Ref, holdfast.ScanSetting{}).String() == refusal {
 			return status

@@ -126,7 +126,7 @@ func TestListRefusesWhatASignatureCannotShow(t *testing.T) {
 		{Ticket: code(2, 2).TicketRef.String(), Check: 9, Version: 2, PassedOnVersion: 1},
 		{Ticket: code(3, 0).TicketRef.String(), Check: 9},
 		{Ticket: code(5, 0).TicketRef.String(), Check: 9, Door: "north"},
-		{Ticket: code(7, 0).TicketRef.String(), Check: 9, Refusal: holdfast.ScanMoved.String()},
+		{Ticket: code(7, 0).TicketRef.String(), Check: 9, Refusal: holdfast.ScanExchanged.String()},
 		{Ticket: code(6, 0).TicketRef.String(), Check: 9, Refusal: "of_a_newer_version"},
 	}})
 	if err != nil {
@@ -158,7 +158,7 @@ func TestListRefusesWhatASignatureCannotShow(t *testing.T) {
 		{code(4, 0), false, holdfast.ScanAlreadyIn},
 		{code(5, 0), false, holdfast.ScanAlreadyIn},
 		{code(6, 0), false, holdfast.ScanUnknown},
-		{code(7, 0), false, holdfast.ScanMoved},
+		{code(7, 0), false, holdfast.ScanExchanged},
 	} {
 		if got := list.Scan(step.code, ticket.Door{Out: step.out}); got != step.want {
 			t.Errorf("step %d: %s, want %s", i, got, step.want)

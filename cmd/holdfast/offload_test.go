@@ -50,7 +50,7 @@ func TestOrdersOfAnOffloadedEventStillWork(t *testing.T) {
 	}
 
 	act(sandbox.ActFailRefunds)
-	buyer.awaitText(link, "Your bank did not accept the refund")
+	buyer.awaitText(link, "could not be sent")
 	s.exits(exitConflict, "event", "offload", "gig")
 	effect := regexp.MustCompile(`eff_\d+`).FindString(s.must("order", "list", "gig", "--state", "refund_failed",
 		"-o", "json"))

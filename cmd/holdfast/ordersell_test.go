@@ -17,7 +17,7 @@ func TestOrderSell(t *testing.T) {
 	sell := func(args ...string) []string {
 		return append([]string{"order", "sell", "paid", "--best", "2", "-o", "json"}, args...)
 	}
-	s.prints(exitUsage, "no way of payment", sell("--by", "payment")...)
+	s.prints(exitUsage, "no payment method", sell("--by", "payment")...)
 	s.prints(exitUsage, "105.45", sell("--by", "cash", "--total", "98.00")...)
 	s.prints(exitOK, " 0 held", "event", "watch", "paid", "--once")
 
@@ -29,7 +29,7 @@ func TestOrderSell(t *testing.T) {
 		t.Errorf("the audit log must have the sale once:\n%s", log)
 	}
 	invoice := field(t, s.must(sell("--by", "invoice")...), "code")
-	s.prints(exitOK, "invoice open, 105.45 EUR due", "order", "show", "paid", invoice)
+	s.prints(exitOK, "due               105.45 EUR", "order", "show", "paid", invoice)
 	s.must("order", "mark-paid", "paid", invoice)
 	s.prints(exitConflict, "no open invoice", "order", "cancel", "paid", invoice)
 	s.prints(exitOK, "sold by,cash,2,", "report", "sales", "paid", "-o", "csv")

@@ -183,11 +183,11 @@ func TestOrderIsPaidRefundedAndReconciled(t *testing.T) {
 	s.exits(exitUnhealthy, append(reconcile, "--repair")...)
 	compareGolden(t, "order-refund-failed", stable(s.must("order", "show", "paid", order.String())))
 	o, err := s.client.GetOrder(t.Context(), s.event, order)
-	if err != nil || len(o.FailedRefunds) != 1 {
+	if err != nil || len(o.RefundsIn(holdfast.RefundHasFailed)) != 2 {
 		t.Fatalf("the order is %+v, %v", o, err)
 	}
 	compareGolden(t, "payments-mark-refunded",
-		s.must("payments", "mark-refunded", "paid", o.FailedRefunds[0].Effect.String(), "--reference", "SEPA 7"))
+		s.must("payments", "mark-refunded", "paid", o.RefundsIn(holdfast.RefundHasFailed)[0].Effect.String(), "--reference", "SEPA 7"))
 	compareGolden(t, "order-refunded-manually", stable(s.must("order", "show", "paid", order.String(), "-o", "json")))
 	s.must(reconcile...)
 	s.must("payments", "status", "paid")

@@ -121,15 +121,17 @@ func TestOneOfTwoTicketsMovesAndIsRefunded(t *testing.T) {
 	}
 	s.prints(exitUsage, "choose another seat", move...)
 	moved := s.must(append(move, "--to", "Hall/B/4")...)
-	mustContain(t, moved, "Hall, row B, seat 4", `"Child"`, "Parking", `"paid_by"`)
-	s.prints(exitUsage, "is not valid, but moved", append(move, "--to", "Hall/B/3")...)
+	mustContain(t, moved, "Hall, row B, seat 4", `"Child"`, "Parking", `"origin"`)
+	s.prints(exitUsage, "is not valid, but exchanged", append(move, "--to", "Hall/B/3")...)
 	mustContain(t, s.must("report", "sales", "hamlet", "-o", "csv"),
-		"total,,1,eur,0.00,0.00,35.00", "total,,1,eur,0.00,0.00,0.00", "all,,total,,2,eur,0.00,0.00,35.00")
+		"total,,1,eur,0.00,0.00,20.00", "total,,1,eur,0.00,0.00,15.00", "all,,total,,2,eur,0.00,0.00,35.00")
 
 	s.must("event", "cancel", "first", "--yes")
-	s.must("order", "refund", "first", order, "--by-hand", "at the counter")
+	s.prints(exitConflict, "pay out that refund", "order", "refund", "first", order, "--by-hand", "at the counter")
+	s.must("order", "pay-out", "first", order, "1", "--by", "cash")
 	s.prints(exitOK, `"status": "valid"`, "order", "show", "second", field(t, moved, "order"), "-o", "json")
 	s.must("order", "refund", "second", field(t, moved, "order"))
-	s.prints(exitOK, `"refunded_minor": 3500`, "order", "show", "first", order, "-o", "json")
+	s.prints(exitOK, `"refunded_minor": 2000`, "order", "show", "first", order, "-o", "json")
+	s.prints(exitOK, `"refunded_minor": 1500`, "order", "show", "second", field(t, moved, "order"), "-o", "json")
 	s.prints(exitOK, "all,,total,,0,eur,0.00,0.00,0.00", "report", "sales", "first", "--all-dates", "-o", "csv")
 }

@@ -1,6 +1,6 @@
 package eventspec
 
-// Handover says whether, and until when, people may pass their tickets on or return them for resale.
+// Handover says whether, and until when, people may transfer their tickets, return them for resale, or exchange them.
 type Handover struct {
 	Enabled bool `cbor:"1,keyasint,omitzero"`
 	// HoursBefore puts the deadline this many hours before the start, so that it follows a postponement. At most
@@ -50,4 +50,12 @@ func (s *Spec) validateCodesHours() error {
 		return invalid("codes_hours_before", "%d, at most %d", s.CodesHoursBefore, HoursBeforeMax)
 	}
 	return nil
+}
+
+// EndMs is DeadlineMs, or 0 if there is no deadline or h is not enabled.
+func (h Handover) EndMs(s *Spec) int64 {
+	if ms, ok := h.DeadlineMs(s); ok && h.Enabled {
+		return ms
+	}
+	return 0
 }

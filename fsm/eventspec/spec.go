@@ -55,6 +55,8 @@ type Spec struct {
 	// Whether tickets can be passed on, and whether they can be returned for resale.
 	Transfers Handover `cbor:"30,keyasint,omitzero"`
 	Resale    Handover `cbor:"31,keyasint,omitzero"`
+	// Whether buyers can exchange their tickets themselves. Staff always can.
+	Exchanges Handover `cbor:"33,keyasint,omitzero"`
 	// CodesHoursBefore, if not 0, withholds the tickets' codes from their holders until this many hours before the start.
 	CodesHoursBefore uint16 `cbor:"32,keyasint,omitzero"`
 	// Days are those of a festival, in order. Entrances are the names of its doors. Tiers refer to both by position.
@@ -275,7 +277,8 @@ func (s *Spec) validateFields() error {
 		return err
 	}
 	if err := cmp.Or(s.validateAllocations(), s.validatePlan(), s.validateWaitlistAndPostponement(),
-		s.Transfers.validate("transfers"), s.Resale.validate("resale"), s.validateCodesHours()); err != nil {
+		s.Transfers.validate("transfers"), s.Resale.validate("resale"), s.Exchanges.validate("exchanges"),
+		s.validateCodesHours()); err != nil {
 		return err
 	}
 	err := cmp.Or(s.validatePrices(), s.Queue.validate(), s.validatePhases(), s.PaymentRules.validate(),

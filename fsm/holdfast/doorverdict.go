@@ -34,12 +34,12 @@ const (
 	ScanWrongDoor Verdict = 19 // the door is for other tickets or extras
 	// ScanUnknownDoor: the event has entrances for certain tickets, and the door is none of its entrances, as after a renaming.
 	ScanUnknownDoor Verdict = 20
-	ScanMoved       Verdict = 21 // the ticket was exchanged for one of another date
+	ScanExchanged   Verdict = 21 // the ticket was exchanged for another
 )
 
 var verdictNames = []string{"", "welcome", "goodbye", "already_in", "not_in", "unknown", "wrong_event", "event_over",
 	"voucher", "not_voucher", "passed_on", "replaced", "refunded", "unpaid", "disputed", "cancelled", "on_resale",
-	"invalid", "wrong_day", "wrong_door", "unknown_door", "moved"}
+	"invalid", "wrong_day", "wrong_door", "unknown_door", "exchanged"}
 
 func (v Verdict) String() string { return enumName(verdictNames, "verdict_", uint8(v)) }
 
@@ -56,7 +56,7 @@ var statusVerdicts = map[TicketStatus]Verdict{
 	TicketRefunded:       ScanRefunded,
 	TicketEventCancelled: ScanCancelled,
 	TicketReturned:       ScanOnResale,
-	TicketMoved:          ScanMoved,
+	TicketExchanged:      ScanExchanged,
 }
 
 // DoorTicket is what a door needs to know about a ticket. It has no personal data.

@@ -13,10 +13,11 @@ type Effect struct {
 	Hold   HoldID
 	Order  OrderID // zero if the payment has no order
 	Amount Money   // amount to capture or refund; for a status check or void, the payment's total
-	// Tickets lists the tickets that a refund, or a message about a refund or a move, is for. Amount of a message about
+	// Tickets lists the tickets that a message about a refund or an exchange is for. Amount of a message about
 	// a refund is what the buyer got. A refund without tickets, such as goodwill, has none, and so has a message that
 	// was sent again: it is about the whole order.
 	Tickets []TicketNumber `cbor:",omitzero"`
+	Refund  uint16         `cbor:",omitzero"` // the number of the refund that a message is about, or 0
 	// Transfer is set if a mail goes to the friend of this transfer, and not to the buyer.
 	Transfer TransferID `cbor:",omitzero"`
 	// Subject and Text are the organizer's own words in a leased mail. That of a postponement or a cancellation may have

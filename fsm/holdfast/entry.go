@@ -35,14 +35,14 @@ func (e LedgerEntry) Taxes() (all Taxes) {
 	return all
 }
 
-// LedgerPart is what a ledger entry books for one ticket, or for the order as a whole. Kept fees and credit have a part
+// LedgerPart is what a ledger entry books for one ticket, or for the order as a whole. Kept prices and credit have a part
 // for each tax rate.
 type LedgerPart struct {
 	Kind    LedgerPartKind
 	Ticket  TicketNumber `cbor:",omitzero"` // set only for PartTicket
 	Amounts Amounts
 	TaxBps  uint16 `cbor:",omitzero"` // the tax rate, in basis points, of all but a ticket's fees
-	// The rate of a ticket's fees, and their part of its tax; set only for PartTicket.
+	// The rate of a ticket's fees, and their part of its tax. PartCredit and PartChargeback have the latter too.
 	FeeTaxBps   uint16 `cbor:",omitzero"`
 	FeeTaxMinor int64  `cbor:",omitzero"`
 }
@@ -59,6 +59,19 @@ func (p LedgerPart) Taxed() (rest, fees Taxed) {
 		TaxMinor: p.Amounts.Tax() - fees.TaxMinor}, fees
 }
 
+// NetFeesMinor returns the fees in the part, without any tax.
+func (p LedgerPart) NetFeesMinor() int64 {
+	switch {
+	case p.Kind == PartRounding:
+		return 0
+	case p.Kind == PartOrderFee, p.Kind == PartKeptFees:
+		return p.Amounts.FeesMinor - p.Amounts.TaxIncludedMinor
+	case p.Amounts.TaxIncludedMinor != 0:
+		return p.Amounts.FeesMinor - p.FeeTaxMinor
+	}
+	return p.Amounts.FeesMinor
+}
+
 // LedgerEntryKind says what a ledger entry records.
 type LedgerEntryKind uint8
 
@@ -72,7 +85,7 @@ const (
 	LedgerDisputeOpened    LedgerEntryKind = 6
 	LedgerDisputeWon       LedgerEntryKind = 7
 	LedgerChargeback       LedgerEntryKind = 8  // a dispute was lost, and the bank took the money back
-	LedgerInvoicePaid      LedgerEntryKind = 9  // the money of an open invoice has arrived
+	LedgerExchange         LedgerEntryKind = 9  // tickets were given in exchange for those of another order
 	LedgerInvoiceCancelled LedgerEntryKind = 10 // an open invoice will not be paid; reverses all earlier entries
 	LedgerDisputeInquiry   LedgerEntryKind = 11
 	// LedgerChargebackReversed: a lost dispute was won after all, and the bank returned the money.
@@ -80,7 +93,7 @@ const (
 )
 
 var ledgerEntryKindNames = []string{"", "sale", "refund", "provider_refund", "capture_failed", "refund_failed",
-	"dispute_opened", "dispute_won", "chargeback", "invoice_paid", "invoice_cancelled", "dispute_inquiry", "chargeback_reversed"}
+	"dispute_opened", "dispute_won", "chargeback", "exchange", "invoice_cancelled", "dispute_inquiry", "chargeback_reversed"}
 
 func (k LedgerEntryKind) String() string {
 	return enumName(ledgerEntryKindNames, "ledger_entry_kind_", uint8(k))
@@ -92,20 +105,23 @@ func (k LedgerEntryKind) HasReceipt() bool { return k == LedgerSale || k == Ledg
 // LedgerPartKind says what a part of a ledger entry is for.
 type LedgerPartKind uint8
 
-// The kinds of parts, in the order in which an entry lists them.
+// The kinds of parts. The numbers are sent on the wire.
 const (
 	PartTicket   LedgerPartKind = 1 // all the amounts of one ticket
 	PartOrderFee LedgerPartKind = 2 // the fee for the whole order
-	PartKeptFees LedgerPartKind = 3 // what the organizer keeps of refunded tickets, or gives back of that later
-	// PartCredit is money that went back without a ticket, such as goodwill or a chargeback. It is booked as a discount.
-	// A positive one offsets earlier credit against a ticket that is refunded now.
+	PartKeptFees LedgerPartKind = 3 // the fees that the organizer keeps of refunded tickets, or gives back later
+	// PartCredit is money that went back without a ticket, as goodwill. It lowers the prices first, as a discount, and
+	// then the fees. A positive one offsets earlier credit or a chargeback against a ticket that is refunded now.
 	PartCredit LedgerPartKind = 4
 	// PartRounding moves a few minor units between net and tax, and adds up to 0. With it, a credit note's tax fits its own
 	// sum, although each ticket has only a share of its order's tax.
-	PartRounding LedgerPartKind = 5
+	PartRounding   LedgerPartKind = 5
+	PartKeptPrice  LedgerPartKind = 6 // what the organizer keeps of refunded tickets beyond their fees
+	PartChargeback LedgerPartKind = 7 // like PartCredit, for what a bank has taken or returned
 )
 
-var ledgerPartKindNames = []string{"", "ticket", "order_fee", "kept_fees", "credit", "rounding"}
+var ledgerPartKindNames = []string{"", "ticket", "order_fee", "kept_fees", "credit", "rounding", "kept_price",
+	"chargeback"}
 
 func (k LedgerPartKind) String() string {
 	return enumName(ledgerPartKindNames, "ledger_part_kind_", uint8(k))
@@ -123,7 +139,8 @@ type RefundPreview struct {
 	Entry     LedgerEntry
 	Tickets   []TicketNumber `cbor:",omitzero"` // the tickets that would be refunded
 	KeptMinor int64          `cbor:",omitzero"` // what the organizer would keep of them
-	PaidOut   PaymentWay     `cbor:",omitzero"` // how staff would pay the money out; 0 if they would not
+	// Payouts says how the money would go back. The rest of the amount lowers an open invoice.
+	Payouts []Payout `cbor:",omitempty"`
 	// Of those tickets, Used have entered, so the refund needs command.Refund.EvenIfUsed. The guests of Inside have not left,
 	// so their seats would be blocked. Friends hold those of PassedOn.
 	Used, Inside, PassedOn []TicketNumber `cbor:",omitempty"`

@@ -48,17 +48,22 @@ const (
 	HistoryScannedOut      HistoryKind = 20
 	HistoryScanRefused     HistoryKind = 21
 	HistoryScanUndone      HistoryKind = 22 // a scan at this time, which was taken back later
-	HistoryMovedOut        HistoryKind = 23 // to another date
-	HistoryMovedIn         HistoryKind = 24 // from another date
+	HistoryExchanged       HistoryKind = 23 // tickets were given in exchange for those of a new order
+	HistoryReplaces        HistoryKind = 24 // the order replaces tickets of an earlier one
 	HistoryGivenOut        HistoryKind = 25 // staff have read or printed the codes
 	HistoryCancelled       HistoryKind = 26 // the buyer has not paid again in time
 	HistoryBanned          HistoryKind = 27 // staff have cancelled it with its group
+
+	HistoryPaymentRecorded  HistoryKind = 28 // money for an invoice has arrived
+	HistoryPaymentCorrected HistoryKind = 29
+	HistoryAddOnsBought     HistoryKind = 30 // in a linked order
 )
 
 var historyKindNames = []string{"", "booked", "captured", "refund_paid", "refund_retried", "mail_requested",
 	"mail_sent", "mail_failed", "friend_mailed", "address_changed", "details_changed", "erased", "reseated", "offered",
 	"offer_withdrawn", "passed_on", "recalled", "returned", "return_withdrawn", "scanned_in", "scanned_out",
-	"scan_refused", "scan_undone", "moved_out", "moved_in", "given_out", "cancelled", "banned"}
+	"scan_refused", "scan_undone", "exchanged", "replaces", "given_out", "cancelled", "banned",
+	"payment_recorded", "payment_corrected", "add_ons_bought"}
 
 func (k HistoryKind) String() string { return enumName(historyKindNames, "history_kind_", uint8(k)) }
 

@@ -35,6 +35,9 @@ type Hold struct {
 	// PaymentRefusal is 0, or says why the shard has voided that payment: BuyerBanned, MailboxOverLimit or CardOverLimit.
 	// Only GetHold sets it.
 	PaymentRefusal Outcome `cbor:",omitzero"`
+	// Change is set if the hold is for a change of an order, which then decides what it costs. Only GetHold sets it.
+	Change *ChangeQuote `cbor:",omitzero"`
+
 	// Quote is the hold's price without a promotion code. HasPerson is true if the buyer's personal data is stored.
 	// Only GetHold sets these two fields, and only for an open hold of an event with payment settings.
 	Quote     *Quote
@@ -51,6 +54,9 @@ type Hold struct {
 // Total returns what the hold costs with fees and tax, and without a promotion code. Once a payment has begun, it
 // returns that payment's amount. Without Tickets, it returns Amount.
 func (h *Hold) Total() Money {
+	if h.Change != nil && h.State == HoldHeld {
+		return Money{AmountMinor: max(h.Change.DifferenceMinor, 0), Currency: h.Amount.Currency}
+	}
 	if h.State != HoldHeld || len(h.Tickets) == 0 {
 		return h.Amount
 	}
@@ -75,7 +81,7 @@ func (h *Hold) TimeLeft() time.Duration {
 type Quote struct {
 	ClusterIdentity
 	// Tickets and OrderFee add up to Total, and so do LineItems. For an unpaid order, Tickets has those that are not
-	// refunded, and Total is less than their sum if the order was given credit.
+	// refunded, and Total is less than their sum if the order was given credit. So it is for an exchange.
 	Tickets       []Ticket
 	OrderFee      Amounts `cbor:",omitzero"`
 	LineItems     []LineItem

@@ -5,7 +5,7 @@ import "time"
 // Ledger breaks payments down by status, in minor units. This equation holds for each payment and for an event's totals
 // (I8 in docs/concepts/invariants.md):
 //
-//	Captured + Capturing + ChargebackLoss = NetSales + RetainedFees + Owed + Refunded + ChargedBack
+//	Captured + Capturing + ChargebackLoss = NetSales + RetainedFees + Owed + Refunded + ChargedBack + Exchanged
 type Ledger struct {
 	Captured       int64 `cbor:",omitzero"`
 	Capturing      int64 `cbor:",omitzero"` // amount of sales whose capture the provider has not confirmed yet
@@ -15,8 +15,10 @@ type Ledger struct {
 	Refunded       int64 `cbor:",omitzero"`
 	ChargedBack    int64 `cbor:",omitzero"`
 	ChargebackLoss int64 `cbor:",omitzero"` // the organizer's loss when chargebacks exceed what is left of the payment
-	Unpaid         int64 `cbor:",omitzero"` // value of orders whose capture failed; not part of the equation
-	PaidElsewhere  int64 `cbor:",omitzero"` // value of orders not paid through the provider, such as invoiced ones
+	// Exchanged is what linked orders still have of the payment, less what its own order has of other payments.
+	Exchanged     int64 `cbor:",omitzero"`
+	Unpaid        int64 `cbor:",omitzero"` // value of orders whose capture failed; not part of the equation
+	PaidElsewhere int64 `cbor:",omitzero"` // value of orders not paid through the provider, such as invoiced ones
 
 	ManuallyRefunded int64 `cbor:",omitzero"` // part of Refunded: money that the organizer returned by other means
 }

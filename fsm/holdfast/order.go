@@ -30,14 +30,18 @@ type Order struct {
 	// Transfers has every offer of one of the tickets to a friend, oldest first.
 	Transfers []Transfer `cbor:",omitempty"`
 
-	// PaidBy is set if the tickets came from another date. It leads to the order that has their money, from which their
-	// refunds are paid. MovedTo has the orders that replace tickets of this one, oldest first. If a ticket has moved
-	// several times, the order that paid for it lists each step.
-	PaidBy  *DateMove  `cbor:",omitempty"`
-	MovedTo []DateMove `cbor:",omitempty"`
-	// PayerByHand says that PaidBy was not paid through the provider. PayerOwes says that staff have yet to pay out this
-	// order's refund, which the Ledger of PaidBy has as owed.
-	PayerByHand, PayerOwes bool `cbor:",omitzero"`
+	// Links leads to all other orders that changes have linked to this one, oldest first, and then to its pending change.
+	Links []OrderLink `cbor:",omitempty"`
+
+	Status   OrderStatus
+	Balance  Balance
+	Payments []OrderPayment `cbor:",omitempty"` // oldest first
+	Refunds  []Refund       `cbor:",omitempty"` // those that were granted on this order, oldest first
+
+	// The deadlines of the tickets' actions: see Allows. Zero means none.
+	TransferUntil, ResaleUntil, ExchangeUntil time.Time `cbor:",omitzero"`
+	// MayBuyAddOns is true if the buyer can buy add-ons for the order's tickets now.
+	MayBuyAddOns bool `cbor:",omitzero"`
 	// Cashier names the user or operator who sold the order, as the audit log does. It is empty for a sale in the shop.
 	Cashier string `cbor:",omitzero"`
 	// InvoiceOpen is true until the order's invoice is paid or cancelled. The tickets are valid meanwhile.
@@ -45,25 +49,21 @@ type Order struct {
 
 	Buyer  BuyerID
 	SoldAt time.Time // by the shard's wall clock
-	Ledger Ledger    // ledger of the order's payment
+	Ledger Ledger    `cbor:",omitzero"` // of the order's payment at the provider; zero if it has none
 	// ReturnUntil is the deadline for returning the order because of a postponement. It may have passed. It is zero if
 	// the order was bought after the latest postponement, or if that allows no returns.
 	ReturnUntil time.Time
-	// RemainingMinor is Amount minus refunds, chargebacks and kept fees (Ledger.RetainedFees). For an unpaid order, it
+	// RemainingMinor is Amount minus refunds, exchanges, chargebacks and Balance.KeptMinor. For an unpaid order, it
 	// is the amount to pay.
 	RemainingMinor int64
 	// Disputed is true while the buyer's bank disputes the payment, and after a lost dispute. The tickets are
 	// suspended.
 	Disputed bool `cbor:",omitzero"`
 	// Deadline is the time until which the buyer can retry the payment of an unpaid order.
-	Deadline      Clock          `cbor:",omitzero"`
-	Promo         PromoCode      `cbor:",omitzero"`
-	MailHash      MailHash       `cbor:",omitzero"`
-	FailedRefunds []FailedRefund `cbor:",omitzero"` // money still owed to the buyer; included in Ledger.Owed
-	// ManualRefunds lists the refunds made outside the payment provider, oldest first. They are included in
-	// Ledger.Refunded.
-	ManualRefunds []ManualRefund `cbor:",omitzero"`
-	EventVersion  uint32         // version of the event's spec
+	Deadline     Clock     `cbor:",omitzero"`
+	Promo        PromoCode `cbor:",omitzero"`
+	MailHash     MailHash  `cbor:",omitzero"`
+	EventVersion uint32    // version of the event's spec
 	// TicketVersion is incremented when the buyer's email address changes. Links and ticket codes with a lower ticket
 	// version are no longer valid.
 	TicketVersion uint16 `cbor:",omitzero"`
@@ -73,41 +73,6 @@ type Order struct {
 
 // TicketID returns the id of one of the order's tickets.
 func (o *Order) TicketID(t Ticket) TicketID { return TicketID{o.ID, t.Number} }
-
-// InvoiceDueMinor returns what the buyer still has to pay of an open invoice, and otherwise 0.
-func (o *Order) InvoiceDueMinor() int64 {
-	if !o.InvoiceOpen {
-		return 0
-	}
-	return o.RemainingMinor + o.Ledger.RetainedFees
-}
-
-// DateMove links an order to an order for another date of its show, after tickets have moved.
-type DateMove struct {
-	Event EventID // of the other order, like Order and Code
-	Order OrderID
-	Code  OrderCode
-	// Tickets[i] is the number that ticket i+1 of the later order has in the earlier order.
-	Tickets []TicketNumber
-	At      time.Time // by the shard's wall clock
-}
-
-// FailedRefund is a refund that failed permanently. The organizer still owes the money, and can send it again with
-// RetryEffect, or pay it in another way and call MarkRefunded.
-type FailedRefund struct {
-	Effect      EffectID
-	AmountMinor int64
-	Code        string // the provider's error code
-}
-
-// ManualRefund is money that the organizer returned by other means than the payment provider.
-type ManualRefund struct {
-	At          time.Time // when the refund was recorded, by the shard's wall clock
-	AmountMinor int64
-	Way         PaymentWay
-	Author      string // who recorded it; as in the audit log
-	Reference   string
-}
 
 // SaleKind says how an order is paid.
 type SaleKind uint8
@@ -120,15 +85,15 @@ const (
 	SoldForCash       SaleKind = 4
 	SoldByCard        SaleKind = 5 // on the venue's own terminal
 	SoldComplimentary SaleKind = 6 // given away: the whole price is booked as a discount
-	SoldByMove        SaleKind = 7 // the tickets came from another date, and Order.PaidBy has their money; Sell refuses it
+	SoldByExchange    SaleKind = 7 // the tickets that it replaces have paid for all of it; Sell refuses it
 )
 
-var saleKindNames = []string{"", "payment", "free", "invoice", "cash", "card", "complimentary", "move"}
+var saleKindNames = []string{"", "payment", "free", "invoice", "cash", "card", "complimentary", "exchange"}
 
 func (k SaleKind) String() string { return enumName(saleKindNames, "sale_kind_", uint8(k)) }
 
 // Valid reports whether k is one of the constants.
-func (k SaleKind) Valid() bool { return k >= SoldByPayment && k <= SoldByMove }
+func (k SaleKind) Valid() bool { return k >= SoldByPayment && k <= SoldByExchange }
 
 // ByStaff reports whether only staff can sell in this way. The payment provider has no part in such a sale.
 func (k SaleKind) ByStaff() bool { return k >= SoldByInvoice && k <= SoldComplimentary }
@@ -139,44 +104,7 @@ func ParseStaffSaleKind(name string) (SaleKind, error) {
 		return SaleKind(i), nil
 	}
 	return 0, &Error{Kind: Invalid, Field: "by",
-		Message: fmt.Sprintf("%.40q is no way of payment: use cash, card, invoice or complimentary", name)}
-}
-
-// PaymentWay says how money moves between staff and a customer. It need not be the way in which the order was sold.
-type PaymentWay uint8
-
-// The ways. The numbers are stored and sent on the wire.
-const (
-	InCash     PaymentWay = 1
-	ByCard     PaymentWay = 2 // on the venue's own terminal
-	ByTransfer PaymentWay = 3
-)
-
-var paymentWayNames = []string{"", "cash", "card", "transfer"}
-
-func (w PaymentWay) String() string { return enumName(paymentWayNames, "payment_way_", uint8(w)) }
-
-// MarshalText returns the way's name, such as cash.
-func (w PaymentWay) MarshalText() ([]byte, error) { return []byte(w.String()), nil }
-
-// ParsePaymentWay is the inverse of String; the empty name gives 0. Its error is of kind Invalid, for the field "by".
-func ParsePaymentWay(name string) (PaymentWay, error) {
-	if i := slices.Index(paymentWayNames, name); i >= 0 {
-		return PaymentWay(i), nil
-	}
-	return 0, &Error{Kind: Invalid, Field: "by",
-		Message: fmt.Sprintf("%.40q is no way of payment: use cash, card or transfer", name)}
-}
-
-// WayAtCounter returns how a cashier has taken the money of such a sale, or 0 if none has.
-func (k SaleKind) WayAtCounter() PaymentWay {
-	switch k {
-	case SoldForCash:
-		return InCash
-	case SoldByCard:
-		return ByCard
-	}
-	return 0
+		Message: fmt.Sprintf("%.40q is no payment method: use cash, card, invoice or complimentary", name)}
 }
 
 // StaffBuyer returns the buyer of a hold that staff have made for a customer. Each such hold has a buyer of its own.

@@ -286,7 +286,8 @@ const (
 	RefundPending Outcome = 107
 	// RefundTooLarge: the amount to refund is more than what is left of the order's payment.
 	RefundTooLarge Outcome = 108
-	// LedgerFull: the order's ledger has LedgerEntriesMax entries, and takes no more refunds without a ticket.
+	// LedgerFull: the order's ledger has LedgerEntriesMax entries, and takes no more refunds without a ticket. Or the order
+	// has PaymentsPerOrderMax payments.
 	LedgerFull Outcome = 109
 	// ReturnNotAllowed: the buyer asked to return tickets, after a postponement or for resale, but may not. The event does
 	// not allow it, the return period is over, the order was not paid through the payment provider, a friend has the
@@ -318,9 +319,21 @@ const (
 	ReturnTooEarly Outcome = 208
 	// ReturnUnsellable: the public could not buy the ticket's seat, so its buyer would wait for a refund in vain.
 	ReturnUnsellable Outcome = 209
-	// MoveNotAllowed: the tickets cannot move to the other date. A friend holds one of them, the new seats and extras are
-	// not as many, the dates differ in their currency, or a date has had too many moves.
-	MoveNotAllowed Outcome = 151
+	// ChangeNotAllowed: the order cannot change in this way. A friend holds one of the tickets, the new tickets are not as
+	// many, the dates differ in their currency, or the order has had too many changes. For a buyer: the event does not allow
+	// it now, or the difference could not be paid or refunded online.
+	ChangeNotAllowed Outcome = 151
+	// ReseatChangesDays: a new seat is for other days of the festival than the old one. That takes an exchange.
+	ReseatChangesDays Outcome = 152
+	// RefundUnknown: the order has no such refund, or it is settled already.
+	RefundUnknown Outcome = 153
+	// PaymentFixed: the order has no such manual payment, it was corrected before, or money has gone back since.
+	PaymentFixed Outcome = 154
+	// AccountDisconnected: the organizer has disconnected the event's payment account, so no worker can send the refund.
+	AccountDisconnected Outcome = 155
+	// RefundOwed: a manual refund finds nothing left to refund, but an earlier refund is due or has failed. MarkRefunded
+	// records its payout.
+	RefundOwed Outcome = 156
 
 	// SeatTaken: the command cannot block or unblock a seat, or move an order to it, because the seat is held or sold.
 	// The result names the seat.
@@ -346,10 +359,12 @@ func Outcomes() []Outcome {
 		AttemptStale, AmountMismatch, PaymentReused, PaymentRequired, PaymentsPaused,
 		AttemptOver, AttemptsExhausted, AmountTooSmall, PromoUnknown, PromoUsedUp, PaymentAccountMismatch, PaymentUnknown,
 		PaymentInUse, InvoiceRefused, BuyerBanned, MailboxHasEntry, MailboxOverLimit, CardOverLimit, DecisionsFull,
-		OrderUnknown, InvoiceNotOpen, OrderNotPaid, OrderDisputed, DisputesFull,
-		SeatNotInOrder, EffectNotFound, RestoreEpochStale, OrderWithoutMail, RefundPending, RefundTooLarge, LedgerFull,
+		OrderUnknown, InvoiceNotOpen, PaymentFixed, RefundUnknown, OrderNotPaid, OrderDisputed, DisputesFull,
+		SeatNotInOrder, EffectNotFound, RestoreEpochStale, OrderWithoutMail, AccountDisconnected, RefundPending,
+		RefundTooLarge, LedgerFull, RefundOwed,
 		ReturnNotAllowed, ScanNotFound, ScanIDReused, ScansFull, TransferEnded, TicketChanged, TransferNotAllowed,
-		TicketNotValid, TicketUsed, TransferPending, TransferLimit, ReturnTooEarly, ReturnUnsellable, MoveNotAllowed, SeatTaken,
+		TicketNotValid, TicketUsed, TransferPending, TransferLimit, ReturnTooEarly, ReturnUnsellable, ChangeNotAllowed,
+		ReseatChangesDays, SeatTaken,
 	}
 }
 
@@ -643,10 +658,19 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"the ticket is offered to someone already; nothing was sent: withdraw that offer first",
 	},
 	TransferLimit: {"transfer_limit", "the ticket was offered too often; nothing was sent: ask the organizer"},
-	MoveNotAllowed: {
-		"move_not_allowed",
-		"a friend holds one of the tickets, the new seats are not as many as the tickets, or the date cannot take them; nothing was changed: recall the ticket, or choose one seat for each",
+	ChangeNotAllowed: {
+		"change_not_allowed",
+		"a friend holds one of the tickets, the new tickets are not as many as the old ones, or the event does not allow this change; nothing was changed",
 	},
+	ReseatChangesDays: {"reseat_changes_days",
+		"a new seat is for other days than the old one; nothing was changed: exchange the ticket instead"},
+	RefundOwed: {"refund_owed",
+		"the order is refunded already, and its money is still owed; nothing was recorded: pay out that refund instead"},
+	RefundUnknown: {"refund_unknown", "the order has no such refund, or it is settled already; nothing was recorded"},
+	PaymentFixed: {"payment_fixed",
+		"only a payment that staff have taken can be corrected, and only once; nothing was changed: look at the order's payments"},
+	AccountDisconnected: {"account_disconnected",
+		"the event's payment account is not connected; nothing was sent: connect it again, or pay the refund out yourself"},
 	ReturnUnsellable: {
 		"return_unsellable",
 		"this seat is not sold to the public, so nobody could buy it; the ticket stays valid: ask the organizer",
@@ -661,7 +685,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 	},
 	LedgerFull: {
 		"ledger_full",
-		"the order has too many refunds; nothing was refunded: refund its tickets instead of an amount",
+		"the order has too many refunds or payments; nothing was changed: refund its tickets instead of an amount, or record all that is due",
 	},
 	RefundPending: {
 		"refund_pending",

@@ -115,6 +115,8 @@ const pinnedOutcomes = `
 38 decisions_full
 100 order_unknown
 218 invoice_not_open
+154 payment_fixed
+153 refund_unknown
 101 order_not_paid
 102 order_disputed
 113 disputes_full
@@ -122,9 +124,11 @@ const pinnedOutcomes = `
 104 effect_unknown
 105 restore_epoch_stale
 106 order_without_mail
+155 account_disconnected
 107 refund_pending
 108 refund_too_large
 109 ledger_full
+156 refund_owed
 150 return_not_allowed
 190 scan_unknown
 191 scan_id_reused
@@ -138,7 +142,8 @@ const pinnedOutcomes = `
 207 transfer_limit
 208 return_too_early
 209 return_unsellable
-151 move_not_allowed
+151 change_not_allowed
+152 reseat_changes_days
 60 seat_taken
 `
 

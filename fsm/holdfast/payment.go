@@ -104,9 +104,10 @@ const (
 	OrderUnpaid    OrderState = 3 // the capture failed for good: the buyer pays again, or the seats are released
 	OrderRefunded  OrderState = 4 // no valid ticket is left: each was refunded, is being refunded, or was charged back
 	OrderCancelled OrderState = 5 // never paid; the seats were released
+	OrderExchanged OrderState = 6 // no valid ticket is left, and other orders replace some
 )
 
-var orderStateNames = []string{"", "capturing", "paid", "unpaid", "refunded", "cancelled"}
+var orderStateNames = []string{"", "capturing", "paid", "unpaid", "refunded", "cancelled", "exchanged"}
 
 func (s OrderState) String() string { return enumName(orderStateNames, "order_state_", uint8(s)) }
 
@@ -221,8 +222,8 @@ const (
 	NotificationReturned        NotificationReason = 17 // a ticket is returned for resale
 	NotificationReturnWithdrawn NotificationReason = 18 // a returned ticket is valid again
 
-	NotificationDateChanged NotificationReason = 19 // tickets have moved to another date; the new order gets the mail
-	NotificationMessage     NotificationReason = 20 // the organizer writes to the holders of the event
+	NotificationExchanged NotificationReason = 19 // tickets were exchanged; the new order gets the email
+	NotificationMessage   NotificationReason = 20 // the organizer writes to the holders of the event
 
 	NotificationInvoiced    NotificationReason = 21 // sold with an open invoice; the tickets are valid, and money is owed
 	NotificationDisputeWon  NotificationReason = 22 // the bank has decided for the organizer; the tickets are valid again
@@ -230,7 +231,6 @@ const (
 
 	// Only webhooks get the following.
 	NotificationCaptured       NotificationReason = 24 // the provider has charged the buyer
-	NotificationInvoicePaid    NotificationReason = 25
 	NotificationRefundGranted  NotificationReason = 26 // its tickets are invalid; NotificationRefunded follows
 	NotificationRefundFailed   NotificationReason = 27
 	NotificationRefundRetried  NotificationReason = 28
@@ -245,14 +245,19 @@ const (
 	NotificationBallotReminder NotificationReason = 35 // its seats are still held, and not paid
 
 	NotificationBanned NotificationReason = 36 // staff have cancelled the order with its group; it is being refunded
+
+	NotificationInvoicePaid      NotificationReason = 25
+	NotificationInvoicePartPaid  NotificationReason = 37
+	NotificationPaymentCorrected NotificationReason = 38 // only for webhooks
+	NotificationAddOnsBought     NotificationReason = 39 // only for webhooks; the new order gets NotificationPaid
 )
 
 var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancelled", "disputed",
 	"moved", "event_cancelled", "postponed", "offered", "venue_changed", "event_changed", "address_changed",
-	"transfer_offered", "ticket_received", "passed_on", "recalled", "returned", "return_withdrawn", "date_changed",
+	"transfer_offered", "ticket_received", "passed_on", "recalled", "returned", "return_withdrawn", "exchanged",
 	"message", "invoiced", "dispute_won", "dispute_lost", "captured", "invoice_paid", "refund_granted", "refund_failed",
 	"refund_retried", "details_changed", "erased", "offer_withdrawn", "dispute_inquiry", "ballot_offer", "ballot_lost",
-	"ballot_reminder", "banned"}
+	"ballot_reminder", "banned", "invoice_part_paid", "payment_corrected", "add_ons_bought"}
 
 func (t NotificationReason) String() string {
 	return enumName(notificationReasonNames, "notification_reason_", uint8(t))

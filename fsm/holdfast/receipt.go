@@ -7,7 +7,7 @@ import (
 )
 
 // Receipt is the numbered document of a ledger entry that moves money: a receipt for a sale, and a credit note for all
-// other kinds. Nothing in it ever changes, and it has no personal data. docs/concepts/money.md has the rules.
+// other kinds. Only what it says of payments can change, and it has no personal data. docs/concepts/money.md has the rules.
 type Receipt struct {
 	// Number is unique in the cluster, such as E7-000012: the name of a series, a dash, and a count from 1 without gaps.
 	Number   string
@@ -23,6 +23,13 @@ type Receipt struct {
 	// Due is set if the document asks for money, and stays when that is paid. PayTo says where, and may be empty.
 	Due   time.Time `cbor:",omitzero"`
 	PayTo string    `cbor:",omitzero"`
+
+	// The next fields say how a sale is paid by now. Method is 0 unless staff have taken money for it.
+	Method      PaymentMethod `cbor:",omitzero"`
+	PaidMinor   int64         `cbor:",omitzero"` // of an invoice
+	DueMinor    int64         `cbor:",omitzero"` // of an invoice, after its payments and credit notes
+	PaidAt      time.Time     `cbor:",omitzero"` // the latest payment of an invoice
+	CreditMinor int64         `cbor:",omitzero"` // from exchanged tickets
 
 	Title    string    // of the event
 	Starts   time.Time `cbor:",omitzero"` // of the event; zero if it had no date

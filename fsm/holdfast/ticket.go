@@ -19,8 +19,9 @@ type Ticket struct {
 	Type   PriceTypeIndex `cbor:",omitzero"`
 	// Amounts.Total() is what the ticket cost, and what a refund of it gives back.
 	Amounts Amounts
-	TaxBps  uint16       `cbor:",omitzero"` // tax rate of its price, in basis points; a LedgerPart has that of its fees
-	Status  TicketStatus `cbor:",omitzero"`
+	TaxBps  uint16        `cbor:",omitzero"` // tax rate of its price, in basis points; a LedgerPart has that of its fees
+	Status  TicketStatus  `cbor:",omitzero"`
+	Actions TicketActions `cbor:",omitzero"` // see Order.Allows
 	// Version starts at 0, and rises when the ticket moves to another seat, when it changes hands, and when the mail
 	// address of a buyer who has it is corrected. A ticket code of a lower version is no longer valid.
 	Version      uint32 `cbor:",omitzero"`
@@ -83,10 +84,10 @@ const (
 	TicketRefunded       TicketStatus = 4
 	TicketEventCancelled TicketStatus = 5
 	TicketReturned       TicketStatus = 6 // its seat is on sale again, and the refund follows when that is sold
-	TicketMoved          TicketStatus = 7 // replaced by a ticket for another date: see Order.MovedTo
+	TicketExchanged      TicketStatus = 7 // replaced by a ticket of another order: see Order.Links
 )
 
-var ticketStatusNames = []string{"", "valid", "unpaid", "disputed", "refunded", "event_cancelled", "returned", "moved"}
+var ticketStatusNames = []string{"", "valid", "unpaid", "disputed", "refunded", "event_cancelled", "returned", "exchanged"}
 
 func (s TicketStatus) String() string { return enumName(ticketStatusNames, "ticket_status_", uint8(s)) }
 

@@ -18,10 +18,12 @@ type Event struct {
 	Offloaded bool `cbor:",omitzero"` // the event has left the nodes' memory; if it changes, so does Revision
 	// Suspended is true after a restore from a backup, until an operator resumes sales. Nothing can be held meanwhile,
 	// whatever Sale says. A watch does not report when it changes.
-	Suspended bool   `cbor:",omitzero"`
-	Version   uint32 // version of Spec; each change increments it
-	Revision  holdfast.Revision
-	Spec      eventspec.Spec
+	Suspended bool `cbor:",omitzero"`
+	// AccountDisconnected is true while the organizer has disconnected the event's payment account. Nobody can pay online.
+	AccountDisconnected bool   `cbor:",omitzero"`
+	Version             uint32 // version of Spec; each change increments it
+	Revision            holdfast.Revision
+	Spec                eventspec.Spec
 	// Dates has the ids of all dates of the event's show, its own and drafts included, in rising order. It is empty if
 	// the event is the only date. A watch does not report when it changes.
 	Dates []holdfast.EventID `cbor:",omitempty"`

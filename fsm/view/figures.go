@@ -20,7 +20,7 @@ type Figures struct {
 
 	// Total is the sum of all ledger entries. Phases and Days each split it into groups, except that Days omits held
 	// seats. Tiers and PriceTypes do so together with Other, which has the money that belongs to no ticket: groups
-	// named credit, kept_fees and order_fee, each only if it was booked. Extras such as parking are not tickets:
+	// named like holdfast.LedgerPartKind, each only if it was booked. Extras such as parking are not tickets:
 	// their revenue is included in all these fields, but their quantities only in Tiers. In PriceTypes, their revenue is
 	// in a last element named "extras".
 	Total      Group   `json:"total"`
@@ -52,7 +52,7 @@ type Figures struct {
 // Group holds the totals for a set of seats, such as a section or tier.
 type Group struct {
 	Name         string `json:"name,omitempty"`
-	Sold         int    `json:"sold"`               // tickets sold, less those that were never paid or have moved to another date
+	Sold         int    `json:"sold"`               // tickets sold, less those that were never paid or were exchanged
 	Refunded     int    `json:"refunded"`           // tickets refunded, whether or not their seats are back on sale
 	OffSale      int    `json:"off_sale"`           // refunded tickets whose seats are not back on sale; not in Days
 	Unpaid       int    `json:"unpaid"`             // tickets of orders that wait to be paid again; not in Sold, and not in Days
@@ -84,11 +84,12 @@ func (g *Group) add(other Group) {
 // Balance explains the difference between an event's revenue and the money at the payment provider, before the
 // provider's own fees. Its fields satisfy this equation, in which their suffix "Minor" is omitted:
 //
-//	revenue + Pending + ByHand − Outside − Capturing − Overdrawn = Provider
+//	revenue + Pending + ByHand + Exchanged − Outside − Capturing − Overdrawn = Provider
 type Balance struct {
-	KeptMinor      int64 `json:"kept_minor"`      // fees retained on refunds; part of the revenue
+	KeptMinor      int64 `json:"kept_minor"`      // kept of refunded tickets; part of the revenue
 	PendingMinor   int64 `json:"pending_minor"`   // refunds that are not completed
 	ByHandMinor    int64 `json:"by_hand_minor"`   // refunds that the organizer made outside the provider
+	ExchangedMinor int64 `json:"exchanged_minor"` // payments that exchanges have taken to other dates, less those that they have brought
 	OutsideMinor   int64 `json:"outside_minor"`   // sales not paid through the provider, such as invoices
 	CapturingMinor int64 `json:"capturing_minor"` // sold, and not captured yet
 	OverdrawnMinor int64 `json:"overdrawn_minor"` // chargebacks of money that was already refunded
@@ -240,8 +241,8 @@ func (t *Tally) AddHold(seats []holdfast.SeatIndex, prices []holdfast.SeatPrice)
 func (t *Tally) AddOrder(o *holdfast.Order, dayOf func(ms int64) string) {
 	soldAtMs := holdfast.WallMs(o.SoldAt)
 	sold := 0
-	saleKind := groupNamed(&t.SaleKinds, o.SaleKind.String())
-	for _, entry := range RevenueEntries(o) {
+	saleKind := groupNamed(&t.SaleKinds, o.SoldAs().String())
+	for _, entry := range o.Entries {
 		if len(entry.Parts) == 0 {
 			continue
 		}
@@ -254,11 +255,10 @@ func (t *Tally) AddOrder(o *holdfast.Order, dayOf func(ms int64) string) {
 	}
 	if o.InvoiceOpen {
 		t.OpenInvoices.Add(o.ID)
-		t.OpenInvoicesMinor += o.InvoiceDueMinor()
+		t.OpenInvoicesMinor += o.Balance.DueMinor
 	}
 	for _, ticket := range o.Tickets {
-		if ticket.Status == holdfast.TicketMoved {
-			t.addMove(o, ticket, dayOf)
+		if ticket.Status == holdfast.TicketExchanged {
 			continue
 		}
 		if ticket.SeatReturned && !ticket.Refunded && o.State != holdfast.OrderCancelled {
@@ -294,34 +294,6 @@ func (t *Tally) AddOrder(o *holdfast.Order, dayOf func(ms int64) string) {
 	}
 }
 
-// RevenueEntries returns an order's ledger as reports count it. The ledger books all that the organizer keeps of a refunded
-// ticket as fees, and money that went back without a ticket as a discount. Here an order's fees are never more than it was
-// charged, nor more than its revenue. The caller must not change the result.
-func RevenueEntries(o *holdfast.Order) []holdfast.LedgerEntry {
-	var entries []holdfast.LedgerEntry
-	var booked holdfast.Amounts
-	var moved int64 // from the fees to the prices, so far
-	for i, entry := range o.Entries {
-		booked = booked.Plus(entry.Amounts())
-		fees := min(booked.FeesMinor, o.Amounts.FeesMinor, booked.Total()-booked.TaxMinor)
-		shift := booked.FeesMinor - fees - moved
-		if shift == 0 {
-			continue
-		}
-		if entries == nil {
-			entries = slices.Clone(o.Entries)
-		}
-		correction := holdfast.LedgerPart{Kind: holdfast.PartCredit, TaxBps: entry.Parts[len(entry.Parts)-1].TaxBps,
-			Amounts: holdfast.Amounts{DiscountMinor: shift, FeesMinor: -shift}}
-		entries[i].Parts = append(slices.Clone(entry.Parts), correction)
-		moved += shift
-	}
-	if entries == nil {
-		return o.Entries
-	}
-	return entries
-}
-
 // addPart adds one part of a ledger entry of the given kind to the tally, and returns what it added to Total.
 func (t *Tally) addPart(o *holdfast.Order, kind holdfast.LedgerEntryKind, part holdfast.LedgerPart) Group {
 	soldAtMs := holdfast.WallMs(o.SoldAt)
@@ -335,12 +307,10 @@ func (t *Tally) addPart(o *holdfast.Order, kind holdfast.LedgerEntryKind, part h
 	switch kind {
 	case holdfast.LedgerSale:
 		count.Sold = 1
-	case holdfast.LedgerCaptureFailed, holdfast.LedgerInvoiceCancelled:
+	case holdfast.LedgerCaptureFailed, holdfast.LedgerInvoiceCancelled, holdfast.LedgerExchange:
 		count.Sold = -1
 	default:
-		if o.Tickets[part.Ticket-1].Status != holdfast.TicketMoved { // the other date counts its refund
-			count.Refunded = 1
-		}
+		count.Refunded = 1
 	}
 	// The money stays in the tier in which the ticket was sold. The count follows the seat, like the free seats that
 	// are shown next to it.
@@ -369,14 +339,14 @@ func groupNamed(groups *[]Group, name string) *Group {
 	return &(*groups)[at]
 }
 
-// KeptMinor returns the fees that the organizer kept of refunded tickets.
-func (f *Figures) KeptMinor() int64 {
+// KeptMinor returns what the organizer has kept of refunded tickets.
+func (f *Figures) KeptMinor() (minor int64) {
 	for _, g := range f.Other {
-		if g.Name == holdfast.PartKeptFees.String() {
-			return g.RevenueMinor
+		if g.Name == holdfast.PartKeptFees.String() || g.Name == holdfast.PartKeptPrice.String() {
+			minor += g.RevenueMinor
 		}
 	}
-	return 0
+	return minor
 }
 
 // addToTier adds the counts and money of one unit, given in g, to the tally, and returns what it added to Total. For an
@@ -433,14 +403,3 @@ type Sample struct {
 
 // Waiting returns the length of the queue.
 func (s Sample) Waiting() int { return int(s.Tail - min(s.Called, s.Tail)) }
-
-// addMove takes a ticket that has moved to another date out of the count. Its revenue stays, and the other date counts it
-// as sold by a move. So the dates add up to the show.
-func (t *Tally) addMove(o *holdfast.Order, ticket holdfast.Ticket, dayOf func(ms int64) string) {
-	at := slices.IndexFunc(o.MovedTo, func(x holdfast.DateMove) bool {
-		return slices.Contains(x.Tickets, ticket.Number)
-	})
-	added := t.addToTier(ticket.Tier, ticket.Type, holdfast.WallMs(o.SoldAt), Group{Sold: -1})
-	groupNamed(&t.Days, dayOf(holdfast.WallMs(o.MovedTo[at].At))).add(added)
-	groupNamed(&t.SaleKinds, holdfast.SoldByMove.String()).add(added)
-}

@@ -14,17 +14,23 @@ type CashierTotal struct {
 	Currency holdfast.Currency `json:"currency"`
 	Orders   int               `json:"orders"`
 	Tickets  int               `json:"tickets"`
-	// SoldMinor is the total of those orders at their sale. It includes invoices that are open, or were cancelled later.
+	// SoldMinor is the total of those orders at their sale, less what exchanged tickets have paid.
+	// It includes invoices that are open, or were cancelled later.
 	SoldMinor int64 `json:"sold_minor"`
 	// CollectedMinor is what this cashier took in this way for invoices that were open.
 	CollectedMinor int64 `json:"collected_minor"`
+	// CorrectedMinor is what corrections have moved to this method, of the payments that this cashier took; negative if
+	// they have moved it away.
+	CorrectedMinor int64 `json:"corrected_minor"`
 	// RefundedMinor is what this cashier paid out in this way, no matter who sold the orders, or when. It includes what was cancelled
 	// or refunded of the open invoices that this cashier sold.
 	RefundedMinor int64 `json:"refunded_minor"`
 }
 
 // NetMinor returns what was sold and collected, less what was paid out. For cash, that is how much the drawer has gained.
-func (t CashierTotal) NetMinor() int64 { return t.SoldMinor + t.CollectedMinor - t.RefundedMinor }
+func (t CashierTotal) NetMinor() int64 {
+	return t.SoldMinor + t.CollectedMinor + t.CorrectedMinor - t.RefundedMinor
+}
 
 // Takings has the totals of cashiers, sorted by cashier, currency and way of payment.
 type Takings []CashierTotal
@@ -42,6 +48,7 @@ func (all *Takings) Add(t CashierTotal) {
 	sum.Orders = sum.Orders + t.Orders
 	sum.Tickets = sum.Tickets + t.Tickets
 	sum.SoldMinor = sum.SoldMinor + t.SoldMinor
+	sum.CorrectedMinor += t.CorrectedMinor
 	sum.CollectedMinor += t.CollectedMinor
 	sum.RefundedMinor = sum.RefundedMinor + t.RefundedMinor
 }

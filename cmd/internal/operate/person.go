@@ -1,7 +1,6 @@
 package operate
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -29,8 +28,6 @@ func (a *app) personCommand() *cobra.Command {
 	return c
 }
 
-const eraseBatchSize = 1000
-
 // eraseFlags select whose data to erase. Exactly one of mail, abandoned, all or a list of orders must be given.
 type eraseFlags struct {
 	mail, abandoned, all, yes    bool
@@ -43,7 +40,8 @@ func (a *app) personErase() *cobra.Command {
 		Use:   "erase [EVENT] [ORDER...]",
 		Short: "Erase buyers' names and addresses for good",
 		Long: `Erase buyers' names and addresses for good, by destroying the keys that decrypt them on all nodes. The data is then
-unreadable in logs, snapshots and backups too. Orders, seats and payments do not change.
+unreadable in logs, snapshots and backups too. Orders, seats and payments do not change. An ORDER stands also for the orders
+that exchanges and add-ons have linked to it.
 
 With --mail and without EVENT, it erases the address in all events: in orders, tickets that were passed on to it, open
 holds, waitlists and ballots. Of the offloaded events, it opens only those that have the address.
@@ -82,7 +80,7 @@ they are back. Run the same command again to check.`,
 				}
 			}
 			a.Progress("erasing %s", what)
-			return a.erase(cmd.Context(), c, f, []eventHolds{{event, holds}})
+			return a.erase(cmd.Context(), c, f, holds)
 		},
 	}
 	c.Flags().BoolVar(&f.mail, "mail", false, "all orders of the mail address on standard input")
@@ -93,12 +91,6 @@ they are back. Run the same command again to check.`,
 	c.Flags().StringVar(&f.masterKeysFile, "master-keys-file", os.Getenv(cli.MasterKeysEnv),
 		"file with the master keys, for --mail; also from "+cli.MasterKeysEnv)
 	return c
-}
-
-// eventHolds names holds of one event.
-type eventHolds struct {
-	event holdfast.EventRef
-	holds []holdfast.HoldID
 }
 
 // readAddress returns the address on standard input, and a vault that can find it.
@@ -126,29 +118,20 @@ func (a *app) eraseEverywhere(cmd *cobra.Command, f eraseFlags) error {
 		if err != nil {
 			return err
 		}
-		events, err := vault.EventsToErase(ctx, c, mail, f.organization)
+		found, err := vault.FindEverywhere(ctx, c, mail, f.organization)
 		if err != nil {
 			return err
 		}
-		var found []eventHolds
-		for _, event := range events {
-			holds, err := vault.FindByMail(ctx, c, event, mail)
-			if err != nil {
-				return err
-			}
-			if len(holds) > 0 {
-				found = append(found, eventHolds{event, holds})
-			}
-		}
-		a.Progress("erasing the name and the address in %d events", len(found))
+		a.Progress("erasing the name and the address in %d events", len(found.Events()))
 		return a.erase(ctx, c, f, found)
 	})(cmd, nil)
 }
 
-// find returns the holds whose personal data is to be erased.
+// find returns the records whose personal data is to be erased.
 func (f eraseFlags) find(
 	cmd *cobra.Command, c *client.Client, event holdfast.EventRef, orders []string,
-) (holds []holdfast.HoldID, err error) {
+) (found person.Records, err error) {
+	var holds []holdfast.HoldID
 	selectors := 0
 	for _, given := range []bool{f.mail, f.abandoned, f.all, len(orders) > 0} {
 		if given {
@@ -164,46 +147,52 @@ func (f eraseFlags) find(
 		if err != nil {
 			return nil, err
 		}
-		return vault.FindByMail(ctx, c, event, mail)
+		if holds, err = vault.FindByMail(ctx, c, event, mail); err != nil {
+			return nil, err
+		}
 	case f.abandoned:
-		return person.AbandonedHolds(ctx, c, event, person.PersonHoldsMax)
+		holds, err = person.AbandonedHolds(ctx, c, event, person.PersonHoldsMax)
 	case f.all:
-		holds, complete, err := person.StoreOf(c).PersonHolds(ctx, event.ID)
+		var complete bool
+		holds, complete, err = person.StoreOf(c).PersonHolds(ctx, event.ID)
 		if err == nil && !complete {
 			cmd.PrintErrln("Not everyone could be erased in one call: run the command again.")
 		}
-		return holds, err
 	}
+	if err != nil {
+		return nil, err
+	}
+	found.Add(event.ID, holds...)
 	for _, text := range orders {
 		if code, err := holdfast.ParseOrderCode(text); err == nil {
 			o, err := conn.Ask(cmd.Context(), c, event, query.OrderByCode, query.OrderCodeRequest{Code: code})
 			if err != nil {
 				return nil, err
 			}
-			holds = append(holds, o.ID.Hold())
+			found.AddOrder(&o)
 			continue
 		}
 		id, err := holdfast.ParseOrderID(text)
 		if err != nil {
 			return nil, err
 		}
-		if _, err := c.GetOrder(cmd.Context(), event, id); err != nil {
+		o, err := c.GetOrder(cmd.Context(), event, id)
+		if err != nil {
 			return nil, err
 		}
-		holds = append(holds, id.Hold())
+		found.AddOrder(&o)
 	}
-	return holds, nil
+	return found, nil
 }
 
 // erase erases the buyers' personal data for the given holds. It first destroys the encryption keys on all nodes, which
 // makes the data unreadable, and then deletes the encrypted data and the hash of the address.
-func (a *app) erase(ctx context.Context, c *client.Client, f eraseFlags, found []eventHolds) error {
+func (a *app) erase(ctx context.Context, c *client.Client, f eraseFlags, found person.Records) error {
 	var events []string
-	var holds []holdfast.HoldID
-	for _, x := range found {
-		events = append(events, x.event.ID.String())
-		holds = append(holds, x.holds...)
+	for _, event := range found.Events() {
+		events = append(events, event.String())
 	}
+	holds := found.Holds()
 	out := erasedOutput{
 		Event:    strings.Join(events, " "),
 		Holds:    len(holds),
@@ -211,7 +200,7 @@ func (a *app) erase(ctx context.Context, c *client.Client, f eraseFlags, found [
 		Complete: true,
 		Members:  []erasedMember{},
 	}
-	for batch := range slices.Chunk(holds, eraseBatchSize) {
+	for batch := range slices.Chunk(holds, person.ErasuresPerCallMax) {
 		erasure, err := person.StoreOf(c).ErasePersons(ctx, batch)
 		if err != nil {
 			return err
@@ -224,9 +213,7 @@ func (a *app) erase(ctx context.Context, c *client.Client, f eraseFlags, found [
 	}
 	var failure error
 	if out.Complete || !f.mail { // the hash goes with the ciphertext, and the next run needs it to find the orders
-		for _, x := range found {
-			failure = cmp.Or(failure, deleteCiphertexts(ctx, c, x.event, x.holds))
-		}
+		failure = deleteCiphertexts(ctx, c, found)
 	}
 	if err := a.Print(out); err != nil {
 		return err
@@ -241,20 +228,18 @@ func (a *app) erase(ctx context.Context, c *client.Client, f eraseFlags, found [
 }
 
 // deleteCiphertexts deletes the encrypted data of holds, 64 at a time, and returns the first error.
-func deleteCiphertexts(
-	ctx context.Context, c *client.Client, event holdfast.EventRef, holds []holdfast.HoldID,
-) (failure error) {
+func deleteCiphertexts(ctx context.Context, c *client.Client, found person.Records) (failure error) {
 	const concurrency = 64
 	var (
 		deleting sync.WaitGroup
 		once     sync.Once
 		slots    = make(chan struct{}, concurrency)
 	)
-	for _, hold := range holds {
+	for _, r := range found {
 		slots <- struct{}{}
 		deleting.Go(func() {
 			defer func() { <-slots }()
-			if err := person.StoreOf(c).ErasePerson(ctx, event, hold); err != nil {
+			if err := person.StoreOf(c).ErasePerson(ctx, holdfast.EventRef{ID: r.Event}, r.Hold); err != nil {
 				once.Do(func() { failure = err })
 			}
 		})

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -42,6 +43,30 @@ func parseOrderName(text string) error {
 		Message: fmt.Sprintf("%q is neither an order's code, such as K7M3QXA, nor its id, which begins with ord_", text)}
 }
 
+// drawBalance prints how an order's money has moved.
+func drawBalance(w io.Writer, o *organizer.Order, money func(name string, minor int64)) {
+	join := func(minor int64, parts ...string) string {
+		return strings.Join(append([]string{console.Minor(minor, o.Amount.Currency)},
+			slices.DeleteFunc(parts, func(part string) bool { return part == "" })...), ", ")
+	}
+	money("captured", o.CapturedMinor)
+	for _, p := range o.Payments {
+		console.Row(w, fmt.Sprint("payment ", p.Number), join(p.AmountMinor, p.Method, p.At, p.Author, p.Reference))
+	}
+	money("credit", o.CreditMinor)
+	money("due", o.DueMinor)
+	money("exchanged", o.ExchangedMinor)
+	for _, r := range o.Refunds {
+		console.Row(w, fmt.Sprint("refund ", r.Number), join(r.AmountMinor, strings.ReplaceAll(r.State, "_", " "), r.Method,
+			r.Effect, r.Code, r.Author, r.Reference))
+	}
+	money("refunded", o.RefundedMinor)
+	money("refunds owed", o.OwedMinor())
+	for _, link := range o.Links {
+		console.Row(w, link.Relation, link.Code+", "+link.Event)
+	}
+}
+
 func drawOrder(w io.Writer, o organizer.Order) {
 	money := func(name string, amount int64) {
 		if amount != 0 {
@@ -67,17 +92,7 @@ func drawOrder(w io.Writer, o organizer.Order) {
 	for _, a := range o.Answers {
 		console.Row(w, "answer "+a.Question, strings.TrimSuffix(a.Answer+", "+a.Seat, ", "))
 	}
-	state := o.State
-	if o.Disputed {
-		state += ", disputed: the ticket is suspended"
-	}
-	if len(o.FailedRefunds) > 0 {
-		state += ", but a refund failed: the buyer does not have the money"
-	}
-	if o.InvoiceDueMinor > 0 {
-		state = "invoice open, " + console.Minor(o.InvoiceDueMinor, o.Amount.Currency) + " due"
-	}
-	console.Row(w, "state", state)
+	console.Row(w, "state", strings.ReplaceAll(o.Status, "_", " "))
 	console.Row(w, "amount", console.Money(o.Amount))
 	for _, l := range o.LineItems {
 		name := "  " + l.Kind
@@ -90,21 +105,7 @@ func drawOrder(w io.Writer, o organizer.Order) {
 	if o.Payment != "" {
 		console.Row(w, "payment", o.Payment)
 	}
-	money("captured", o.CapturedMinor)
-	money("refund pending", o.OwedMinor)
-	for _, r := range o.FailedRefunds {
-		console.Row(w, "refund failed", fmt.Sprintf("%s, %s: %s",
-			console.Minor(r.AmountMinor, o.Amount.Currency), r.Effect, cmp.Or(r.Code, "not tried yet")))
-	}
-	money("refunded", o.RefundedMinor)
-	for _, r := range o.ManualRefunds {
-		by := ""
-		if r.Author != "" {
-			by = " by " + r.Author
-		}
-		console.Row(w, "  by other means", fmt.Sprintf("%s, recorded at %s%s: %s",
-			console.Minor(r.AmountMinor, o.Amount.Currency), r.At, by, r.Reference))
-	}
+	drawBalance(w, &o, money)
 	money("charged back", o.ChargedBackMinor)
 	console.Row(w, "sold at", o.SoldAt)
 	for _, t := range o.Tickets {

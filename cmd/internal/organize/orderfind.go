@@ -169,13 +169,7 @@ func orderSearch(a *cli.App) *command {
 func drawOrders(w io.Writer, orders []organizer.Order) {
 	console.Row(w, "ORDER", "STATE", "AMOUNT", "SEATS", "SOLD AT", "CODE", "PAYMENT", "NAME")
 	for _, o := range orders {
-		state := o.State
-		if o.Disputed {
-			state += ", disputed"
-		}
-		if len(o.FailedRefunds) > 0 {
-			state += ", refund failed"
-		}
+		state := strings.ReplaceAll(o.Status, "_", " ")
 		unrefunded := 0
 		for _, t := range o.Tickets {
 			if !t.Refunded {

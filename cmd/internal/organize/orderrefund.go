@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 func init() { screen(drawRefundPreview) }
@@ -19,7 +20,7 @@ func orderRefund(a *cli.App) *command {
 		if c.Flags().Changed("by-hand") && in.ManualReference == "" { // the provider would refund the money again
 			return c.usage("--by-hand needs a reference")
 		}
-		if len(in.Seats)+len(in.Tickets) == 0 && in.AmountMinor == nil && !in.Owed {
+		if len(in.Seats)+len(in.Tickets) == 0 && in.AmountMinor == nil {
 			in.All = true
 		}
 		if *preview {
@@ -34,6 +35,13 @@ func drawRefundPreview(w io.Writer, o organizer.RefundPreview) {
 	console.Row(w, "the buyer would get", console.Money(o.Amount))
 	console.Row(w, "you would keep", console.Minor(o.KeptMinor, o.Amount.Currency))
 	console.Row(w, "tickets to refund", cmp.Or(strings.Join(o.Tickets, " "), "none"))
+	for _, p := range o.Payouts {
+		text := console.Minor(p.AmountMinor, o.Amount.Currency) + ", " + p.Method + ", " + p.State
+		if p.State == holdfast.RefundHasFailed.String() {
+			text += ": the payment account is disconnected"
+		}
+		console.Row(w, "refund", text)
+	}
 	if len(o.Used) > 0 {
 		console.Row(w, "have entered", strings.Join(o.Used, " ")+"; this needs --even-if-used")
 	}

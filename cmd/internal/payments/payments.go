@@ -181,6 +181,7 @@ type ledgerOutput struct {
 	OwedMinor        int64             `json:"owed_minor"`
 	RefundedMinor    int64             `json:"refunded_minor"`
 	ChargedBackMinor int64             `json:"charged_back_minor"`
+	ExchangedMinor   int64             `json:"exchanged_minor"` // went to orders of exchanges, less what came from them
 }
 
 func newLedgerOutput(
@@ -198,6 +199,7 @@ func newLedgerOutput(
 		OwedMinor:        l.Owed,
 		RefundedMinor:    l.Refunded,
 		ChargedBackMinor: l.ChargedBack,
+		ExchangedMinor:   l.Exchanged,
 	}
 }
 

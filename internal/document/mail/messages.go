@@ -137,13 +137,17 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 				"We have changed your seats. Please use your new tickets: those for the old seats are no longer valid."),
 		},
 	},
-	holdfast.NotificationDateChanged: {
-		subject:  locale.Message("Your tickets for {title} on another date"),
+	holdfast.NotificationExchanged: {
+		subject:  locale.Message("Your exchanged tickets for {title}"),
 		linkText: locale.Message("View my tickets"),
-		paragraphs: []string{
-			locale.Message(
-				"We have moved your tickets to another date. Please use these new tickets: the ones that they replace are no longer valid. There is nothing to pay."),
-		},
+	},
+	holdfast.NotificationInvoicePaid: {
+		subject:  locale.Message("Your invoice for {title} is paid"),
+		linkText: locale.Message("View my tickets"),
+	},
+	holdfast.NotificationInvoicePartPaid: {
+		subject:  locale.Message("We have received your payment for {title}"),
+		linkText: locale.Message("View my tickets"),
 	},
 	holdfast.NotificationEventCancelled: {
 		subject:  locale.Message("{title} is cancelled"),
@@ -313,7 +317,7 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 	if message, err = render(v); err != nil {
 		return message, err
 	}
-	if isNew || isCancellation || reason == holdfast.NotificationPostponed || reason == holdfast.NotificationDateChanged ||
+	if isNew || isCancellation || reason == holdfast.NotificationPostponed || reason == holdfast.NotificationExchanged ||
 		reason == holdfast.NotificationVenueChanged ||
 		reason == holdfast.NotificationEventChanged {
 		// People share calendar entries, so the entry links to the event page. A link to the order would give others
@@ -374,8 +378,8 @@ func (v *messageView) addTicketsAndAmounts(data *messageData) {
 			seat.Status = tr.Text("refunded")
 		case holdfast.TicketEventCancelled:
 			seat.Status = tr.Text("cancelled")
-		case holdfast.TicketMoved:
-			seat.Status = tr.Text("moved to another date")
+		case holdfast.TicketExchanged:
+			seat.Status = tr.Text("exchanged")
 		case holdfast.TicketReturned:
 			seat.Status = tr.Text("returned for resale")
 		default:
@@ -429,30 +433,51 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 		v.Footnote = tr.Text(
 			"You receive this email because this address was on the waitlist. If you do not buy, we delete it.")
 	case holdfast.NotificationBanned:
-		if data.Total.AmountMinor > 0 || data.PaidBy != nil {
-			add(tr.Text("You get back what you paid for the cancelled tickets, including fees."))
+		v.addRefundNotes(data, data.Refunds)
+	case holdfast.NotificationExchanged:
+		v.addExchange(data)
+	case holdfast.NotificationInvoicePaid, holdfast.NotificationInvoicePartPaid:
+		add(tr.Text("Thank you. We have received {amount}.", "amount", tr.Money(data.amount)))
+		if !data.InvoiceOpen {
+			add(tr.Text("This invoice is paid."))
 		}
 	case holdfast.NotificationBallotOffer, holdfast.NotificationBallotReminder:
 		v.addBallotOffer(data)
 	case holdfast.NotificationPostponed:
 		add(tr.Text("It takes place on {new} instead of {old}.", "new", eventinfo.When(data.Spec, tr), "old",
 			date(data.Spec.Postponed.FromMs)))
-		if !data.ReturnUntil.IsZero() && !data.PaidExternally {
+		if order, _ := data.Source(); order.AllowsAny(holdfast.MayReturn, time.Now()) {
 			add(tr.Text("If you cannot come, you can return your tickets for a full refund until {time}.", "time",
 				date(data.ReturnUntil.UnixMilli())))
 		} else {
 			add(tr.Text("If you cannot come, please contact the organizer."))
 		}
 	case holdfast.NotificationEventCancelled:
-		if data.PaidBy != nil {
-			add(tr.Text("You get back what you paid for these tickets with order {order}.", "order",
-				data.PaidBy.Code.String()))
-		} else if data.WasNeverPaid() {
+		if data.Status == holdfast.StatusCancelled && data.Total.AmountMinor > 0 {
 			add(tr.Text("Your invoice is cancelled. You owe nothing."))
-		} else if data.PaidExternally {
-			add(tr.Text("The organizer returns what you have paid."))
-		} else if data.RefundPending.AmountMinor+data.Refunded.AmountMinor > 0 {
-			add(tr.Text("We refund your tickets, including fees, in the way you paid. You do not need to do anything."))
+		}
+		v.addRefundNotes(data, data.Refunds)
+	case holdfast.NotificationCancelled:
+		if data.Balance.OwedMinor()+data.Balance.RefundedMinor > 0 { // a part of its invoice was paid
+			v.Paragraphs[0] = tr.Text("Your invoice was not paid in full, so we have cancelled your order.")
+			v.addRefundNotes(data, data.Refunds)
 		}
 	}
+}
+
+// addExchange says what became of the tickets and of the difference.
+func (v *messageView) addExchange(data *messageData) {
+	tr := v.Locale
+	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }
+	if data.State == holdfast.OrderExchanged { // the email was asked for again
+		add(tr.Text("The tickets of this order were exchanged, and are no longer valid. The order's page leads to your new ones."))
+		return
+	}
+	add(tr.Text("We have exchanged your tickets. Please use these new tickets: the ones that they replace are no longer valid."))
+	if paid := data.Balance.PaidMinor; paid > 0 {
+		add(tr.Text("You have paid the difference of {amount}.", "amount", tr.Money(data.Money(paid))))
+	} else if len(data.Refunds) == 0 {
+		add(tr.Text("There is nothing to pay."))
+	}
+	v.addRefundNotes(data, data.Refunds)
 }

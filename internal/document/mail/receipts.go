@@ -138,13 +138,14 @@ func (r *Receipts) composeForBuyer(ctx context.Context, n ordersummary.Notificat
 var reasonsWithTickets = []holdfast.NotificationReason{
 	holdfast.NotificationPaid, holdfast.NotificationInvoiced, holdfast.NotificationMoved, holdfast.NotificationPostponed,
 	holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged,
-	holdfast.NotificationTicketReceived, holdfast.NotificationRecalled, holdfast.NotificationDateChanged,
+	holdfast.NotificationTicketReceived, holdfast.NotificationRecalled, holdfast.NotificationExchanged,
 }
 
 // reasonsWithInvoice are the mails that have an order's invoice with its credit notes, because what is owed has changed.
 var reasonsWithInvoice = []holdfast.NotificationReason{
 	holdfast.NotificationPaid, holdfast.NotificationInvoiced, holdfast.NotificationRefunded,
 	holdfast.NotificationCancelled, holdfast.NotificationEventCancelled, holdfast.NotificationBanned,
+	holdfast.NotificationInvoicePaid, holdfast.NotificationInvoicePartPaid, holdfast.NotificationExchanged,
 }
 
 // attachTickets adds a holder's valid tickets to a message, if there are any.
@@ -175,7 +176,8 @@ type messageData struct {
 	offerEnds time.Time
 	ballot    ballotResult
 	about     []holdfast.TicketNumber // see ordersummary.Notification
-	refunded  holdfast.Money
+	amount    holdfast.Money
+	refund    uint16
 	words     Words
 	documents []holdfast.Receipt // the invoice and its credit notes, if they are attached
 }
@@ -196,7 +198,7 @@ func (r *Receipts) readMessageData(ctx context.Context, notification ordersummar
 		return nil, err
 	}
 	return &messageData{Summary: data, link: r.cfg.OrderLink(data.Event, notification.Order, data.TicketVersion),
-		about: notification.Tickets, refunded: notification.Amount,
+		about: notification.Tickets, amount: notification.Amount, refund: notification.Refund,
 		words: Words{Subject: notification.Subject, Text: notification.Text}}, nil
 }
 

@@ -4,15 +4,16 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 )
 
 // addRefund says how much went back, and for what.
 func (v *messageView) addRefund(data *messageData) {
 	tr := v.Locale
 	about := data.about
-	amount := data.refunded
+	amount := data.amount
 	if amount.AmountMinor == 0 && len(about) == 0 { // a mail that is sent again is about the whole order
-		amount = data.Refunded
+		amount = data.Money(data.Balance.RefundedMinor)
 		for _, t := range data.Tickets {
 			if t.Refunded {
 				about = append(about, t.Number)
@@ -20,19 +21,14 @@ func (v *messageView) addRefund(data *messageData) {
 		}
 	}
 	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }
-	if amount.AmountMinor > 0 && data.PaidExternally {
-		add(tr.Text("The organizer has paid {amount} back to you.", "amount", tr.Money(amount)))
-	} else if amount.AmountMinor > 0 {
-		add(tr.Text("We have refunded {amount}. It can take a few days until your bank shows the refund.",
-			"amount", tr.Money(amount)))
-	}
+	v.addRefundNotes(data, data.refundsOfMessage())
 	if latestRefundKeptMoney(data.Entries) && len(data.about) > 0 && !data.InvoiceOpen {
 		add(tr.Text("A part of what you paid is not refunded: fees, or what a returned seat has sold for less."))
 	}
 	if data.InvoiceOpen {
 		add(tr.Text("Your invoice is reduced. Please pay only its new total."))
 	}
-	if data.WasNeverPaid() {
+	if data.Status == holdfast.StatusCancelled && data.Total.AmountMinor > 0 {
 		add(tr.Text("Your invoice is cancelled. You owe nothing."))
 	}
 	switch {
@@ -70,6 +66,25 @@ func (v *messageView) addRefund(data *messageData) {
 	}
 }
 
+// refundsOfMessage returns the refunds that an email about a refund is for, in their current states.
+func (data *messageData) refundsOfMessage() []holdfast.Refund {
+	return slices.DeleteFunc(slices.Clone(data.Refunds), func(r holdfast.Refund) bool {
+		switch {
+		case data.refund != 0:
+			return r.Number != data.refund
+		case len(data.about) > 0: // no money has moved for them yet
+			return !slices.Equal(r.Tickets, data.about)
+		}
+		return false
+	})
+}
+
+func (v *messageView) addRefundNotes(data *messageData, refunds []holdfast.Refund) {
+	for _, note := range ordersummary.RefundNotes(refunds, data.Total.Currency, v.Locale) {
+		v.Paragraphs = append(v.Paragraphs, note.Text)
+	}
+}
+
 // refundedFor returns what the latest refund of a ticket has booked for it, in minor units.
 func refundedFor(entries []holdfast.LedgerEntry, ticket holdfast.TicketNumber) int64 {
 	for _, entry := range slices.Backward(entries) {
@@ -88,7 +103,7 @@ func latestRefundKeptMoney(entries []holdfast.LedgerEntry) bool {
 	for _, entry := range slices.Backward(entries) {
 		if entry.Kind == holdfast.LedgerRefund {
 			return slices.ContainsFunc(entry.Parts, func(part holdfast.LedgerPart) bool {
-				return part.Kind == holdfast.PartKeptFees && part.Amounts.Total() > 0
+				return (part.Kind == holdfast.PartKeptFees || part.Kind == holdfast.PartKeptPrice) && part.Amounts.Total() > 0
 			})
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -28,25 +27,26 @@ var saleKindNames = map[holdfast.SaleKind]string{
 	holdfast.SoldForCash:       "cash",
 	holdfast.SoldByCard:        "card",
 	holdfast.SoldComplimentary: "complimentary",
-	holdfast.SoldByMove:        "move",
+	holdfast.SoldByExchange:    "exchange",
 }
 
 // Basics returns the part of an order that its buyer sees too, without the URL.
 func Basics(o *holdfast.Order, spec *eventspec.Spec, layout *eventspec.Layout) organizer.OrderBasics {
 	out := organizer.OrderBasics{
-		Order:         o.ID.String(),
-		Code:          o.Code.String(),
-		Event:         o.Event.ID.String(),
-		EventName:     spec.Name,
-		EventTitle:    cmp.Or(spec.Title, spec.Name),
-		SoldAt:        formatTime(o.SoldAt),
-		State:         o.State.String(),
-		Disputed:      o.Disputed,
-		TicketsValid:  slices.ContainsFunc(o.Tickets, holdfast.Ticket.Valid),
-		Seats:         []organizer.TicketSeat{},
-		Amount:        o.Amount,
-		OwedMinor:     o.Ledger.Owed,
-		RefundedMinor: o.Ledger.Refunded,
+		Order:        o.ID.String(),
+		Code:         o.Code.String(),
+		Event:        o.Event.ID.String(),
+		EventName:    spec.Name,
+		EventTitle:   cmp.Or(spec.Title, spec.Name),
+		SoldAt:       formatTime(o.SoldAt),
+		State:        o.State.String(),
+		Disputed:     o.Disputed,
+		TicketsValid: slices.ContainsFunc(o.Tickets, holdfast.Ticket.Valid),
+		Seats:        []organizer.TicketSeat{},
+		Amount:       o.Amount,
+		Status:       o.Status.String(),
+		Balance:      o.Balance,
+		Links:        links(o),
 	}
 	for _, t := range o.Tickets {
 		if !t.SeatReturned {
@@ -56,9 +56,6 @@ func Basics(o *holdfast.Order, spec *eventspec.Spec, layout *eventspec.Layout) o
 	if o.OrderFee != (holdfast.Amounts{}) {
 		out.OrderFee = new(amounts(o.OrderFee))
 	}
-	for _, r := range o.FailedRefunds {
-		out.FailedRefundMinor += r.AmountMinor
-	}
 	return out
 }
 
@@ -66,44 +63,24 @@ func Basics(o *holdfast.Order, spec *eventspec.Spec, layout *eventspec.Layout) o
 func Order(o *holdfast.Order, buyer person.Person, holders map[holdfast.TransferID]person.Person, spec *eventspec.Spec,
 	layout *eventspec.Layout) organizer.Order {
 	out := organizer.Order{
-		OrderBasics:      Basics(o, spec, layout),
-		Status:           ordersummary.Status(o),
-		Buyer:            o.Buyer.String(),
-		Name:             buyer.Name,
-		Mail:             buyer.Mail.String(),
-		Kind:             saleKindNames[o.SaleKind],
-		Cashier:          apikey.AuthorLabel(o.Cashier),
-		InvoiceDueMinor:  o.InvoiceDueMinor(),
-		Payment:          o.Payment,
-		Attempt:          o.Attempt,
-		CapturedMinor:    o.Ledger.Captured,
-		ChargedBackMinor: o.Ledger.ChargedBack,
-		Tickets:          orderTickets(o, holders, spec, layout),
-		Ledger:           ledger(o),
-		Shard:            o.LogPosition.Shard,
-		Index:            o.LogPosition.Index,
-	}
-	if o.PaidBy != nil {
-		out.PaidBy = new(dateMove(o.PaidBy, o.PaidBy.Code))
-	}
-	for _, move := range o.MovedTo {
-		out.MovedTo = append(out.MovedTo, dateMove(&move, o.Code))
+		OrderBasics:   Basics(o, spec, layout),
+		Buyer:         o.Buyer.String(),
+		Name:          buyer.Name,
+		Mail:          buyer.Mail.String(),
+		Kind:          saleKindNames[o.SoldAs()],
+		Cashier:       apikey.AuthorLabel(o.Cashier),
+		Payment:       o.Payment,
+		Attempt:       o.Attempt,
+		CapturedMinor: o.Ledger.Captured,
+		Payments:      payments(o),
+		Refunds:       refunds(o),
+		Tickets:       orderTickets(o, holders, spec, layout),
+		Ledger:        ledger(o),
+		Shard:         o.LogPosition.Shard,
+		Index:         o.LogPosition.Index,
 	}
 	for _, l := range o.Amounts.LineItems() {
 		out.LineItems = append(out.LineItems, organizer.LineItem{Kind: l.Kind.String(), AmountMinor: l.AmountMinor})
-	}
-	for _, r := range o.FailedRefunds {
-		out.FailedRefunds = append(out.FailedRefunds,
-			organizer.FailedRefund{Effect: r.Effect.String(), AmountMinor: r.AmountMinor, Code: r.Code})
-	}
-	for _, r := range o.ManualRefunds {
-		out.ManualRefunds = append(out.ManualRefunds, organizer.ManualRefund{
-			At:          formatTime(r.At),
-			AmountMinor: r.AmountMinor,
-			Author:      apikey.AuthorLabel(r.Author),
-			By:          r.Way.String(),
-			Reference:   r.Reference,
-		})
 	}
 	for _, a := range person.AnswersOf(o, o.Seats, buyer, holders) {
 		answer := organizer.Answer{Question: a.Question, Answer: a.Value}
@@ -120,16 +97,6 @@ func Order(o *holdfast.Order, buyer person.Person, holders map[holdfast.Transfer
 	}
 	if o.Promo != (holdfast.PromoCode{}) {
 		out.Promo = o.Promo.String()
-	}
-	return out
-}
-
-// dateMove returns the JSON form of a link. earlier is the code of the order that the tickets came from.
-func dateMove(move *holdfast.DateMove, earlier holdfast.OrderCode) organizer.DateMove {
-	out := organizer.DateMove{Event: move.Event.String(), Order: move.Order.String(), Code: move.Code.String(),
-		At: formatTime(move.At)}
-	for _, number := range move.Tickets {
-		out.Tickets = append(out.Tickets, ordersummary.TicketName(earlier, number))
 	}
 	return out
 }

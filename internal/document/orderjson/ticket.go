@@ -1,6 +1,8 @@
 package orderjson
 
 import (
+	"time"
+
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -37,8 +39,28 @@ func Ticket(o *holdfast.Order, t holdfast.Ticket, spec *eventspec.Spec, layout *
 		Name:    ordersummary.TicketName(o.Code, t.Number),
 		Status:  t.Status.String(),
 		Version: t.Version,
+		Actions: actionNames(o, t),
 		Seat:    Seat(t, spec, layout),
 	}
+}
+
+var actions = []struct {
+	action holdfast.TicketActions
+	name   string
+}{
+	{holdfast.MayTransfer, "transfer"}, {holdfast.MayResell, "resell"}, {holdfast.MayWithdrawResale, "withdraw_resale"},
+	{holdfast.MayReturn, "return"}, {holdfast.MayExchange, "exchange"}, {holdfast.StaffMayExchange, "staff_exchange"},
+	{holdfast.StaffMayReseat, "staff_reseat"}, {holdfast.StaffMayRefund, "staff_refund"},
+}
+
+func actionNames(o *holdfast.Order, t holdfast.Ticket) []string {
+	names := []string{}
+	for _, a := range actions {
+		if o.Allows(t, a.action, time.Now()) {
+			names = append(names, a.name)
+		}
+	}
+	return names
 }
 
 func orderTickets(o *holdfast.Order, holders map[holdfast.TransferID]person.Person, spec *eventspec.Spec,

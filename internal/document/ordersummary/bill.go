@@ -33,7 +33,7 @@ type LineItem struct {
 
 // NewBill returns one line item for each tier, price type and price among the tickets, at the price that the shop
 // advertised: that of an order of one ticket, with fees and tax. Further items lead from there to the total: the
-// discount, the fee per order being due only once, rounding, and the credit of an unpaid order. tickets are in the order
+// discount, the fee per order being due only once, rounding, and the credit of an unpaid order or of an exchange. tickets are in the order
 // of their numbers. Texts are in English; pass them to locale.Locale.Text.
 func NewBill(spec *eventspec.Spec, layout *eventspec.Layout, tickets []holdfast.Ticket, orderFee holdfast.Amounts,
 	total holdfast.Money) Bill {
@@ -152,11 +152,14 @@ var entryTexts = map[holdfast.LedgerEntryKind]string{
 	holdfast.LedgerSale:               locale.Message("Paid again"),
 	holdfast.LedgerRefund:             locale.Message("Refund"),
 	holdfast.LedgerProviderRefund:     locale.Message("Refund"),
+	holdfast.LedgerExchange:           locale.Message("Exchanged"),
 	holdfast.LedgerCaptureFailed:      locale.Message("Payment failed"),
 	holdfast.LedgerInvoiceCancelled:   locale.Message("Invoice cancelled"),
 	holdfast.LedgerChargeback:         locale.Message("Charged back"),
 	holdfast.LedgerChargebackReversed: locale.Message("Chargeback reversed"),
 }
+
+var entriesOfTickets = []holdfast.LedgerEntryKind{holdfast.LedgerRefund, holdfast.LedgerProviderRefund, holdfast.LedgerExchange}
 
 // Changes returns one row in the language l for each ledger entry that has changed the order's amount since the sale.
 // The order's total and the rows add up to newTotal.
@@ -169,7 +172,7 @@ func (s Summary) Changes(l *locale.Locale) (rows []Change, newTotal holdfast.Mon
 		}
 		var labels []string
 		for _, part := range entry.Parts {
-			if part.Kind == holdfast.PartTicket && entryTexts[entry.Kind] == entryTexts[holdfast.LedgerRefund] {
+			if part.Kind == holdfast.PartTicket && slices.Contains(entriesOfTickets, entry.Kind) {
 				labels = append(labels, s.Tickets[part.Ticket-1].LabelIn(l))
 			}
 		}

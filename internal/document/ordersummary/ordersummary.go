@@ -28,18 +28,16 @@ type Summary struct {
 	EventName string // the event's short name, as used in URLs
 	Title     string // display title
 	// Spec holds the event's settings and must not be modified. EventVersion increases when they change.
-	Spec           *eventspec.Spec
-	EventVersion   uint32
-	Order          holdfast.OrderID
-	Code           holdfast.OrderCode
-	TicketVersion  uint16 // incremented each time the tickets are reissued
-	State          holdfast.OrderState
-	Disputed       bool
-	InvoiceOpen    bool
-	PaidExternally bool               // paid outside the payment provider, for example by invoice
-	PaidBy         *holdfast.DateMove // set if the tickets came from another date: see holdfast.Order
-	SoldAt         time.Time
-	ReturnUntil    time.Time // see holdfast.Order
+	Spec          *eventspec.Spec
+	EventVersion  uint32
+	Order         holdfast.OrderID
+	Code          holdfast.OrderCode
+	TicketVersion uint16 // incremented each time the tickets are reissued
+	State         holdfast.OrderState
+	Disputed      bool
+	InvoiceOpen   bool
+	SoldAt        time.Time
+	ReturnUntil   time.Time // see holdfast.Order
 	// Tickets lists all tickets that were sold. With OrderFee they add up to Amounts, whose total is Total.
 	Tickets   []Ticket
 	Transfers []holdfast.Transfer
@@ -48,9 +46,10 @@ type Summary struct {
 	Total     holdfast.Money
 	Entries   []holdfast.LedgerEntry // the order's ledger, oldest first
 	Bill      Bill
-	// The amounts charged, being refunded, and already refunded.
-	Captured, RefundPending, Refunded holdfast.Money
-	LogIndex                          uint64 // shard log index at which the order was read
+	Status    holdfast.OrderStatus
+	Balance   holdfast.Balance
+	Refunds   []holdfast.Refund
+	LogIndex  uint64 // shard log index at which the order was read
 
 	order  holdfast.Order // what the summary was built from
 	layout *eventspec.Layout
@@ -77,29 +76,9 @@ func (s Summary) EventCancelled() bool {
 	return s.Spec != nil && s.Spec.Status == eventspec.StatusCancelled
 }
 
-// WasNeverPaid reports whether the order has no tickets left, and its invoice was cancelled or refunded before it was paid.
-func (s Summary) WasNeverPaid() bool {
-	o := &s.order
-	return o.SaleKind == holdfast.SoldByInvoice && o.RemainingMinor == 0 && !o.InvoiceOpen &&
-		o.Ledger.Owed+o.Ledger.Refunded+o.Ledger.RetainedFees == 0
-}
-
-// Status returns an order's state as pages, reports and the API show it. If several states apply, it prefers one that
-// indicates a problem, such as a failed refund.
-func Status(o *holdfast.Order) string {
-	switch {
-	case len(o.FailedRefunds) > 0:
-		return "refund_failed"
-	case o.Disputed:
-		return "disputed"
-	case o.Ledger.Owed > 0, o.PayerOwes:
-		return "refund_pending"
-	case o.InvoiceOpen:
-		return "invoice_open"
-	case len(o.MovedTo) > 0 && !slices.ContainsFunc(o.Tickets, func(t holdfast.Ticket) bool { return t.Status != holdfast.TicketMoved }):
-		return "moved"
-	}
-	return o.State.String()
+// Money returns an amount in the order's currency.
+func (s Summary) Money(minor int64) holdfast.Money {
+	return holdfast.Money{AmountMinor: minor, Currency: s.Total.Currency}
 }
 
 // OrderReader reads orders. It caches the events' seat names, so that reading an order is one small request. It is safe
@@ -210,9 +189,6 @@ func (reader *OrderReader) event(ctx context.Context, ref holdfast.EventRef, byp
 
 // New builds the summary of an order.
 func New(o holdfast.Order, spec eventspec.Spec, layout *eventspec.Layout) Summary {
-	money := func(minor int64) holdfast.Money {
-		return holdfast.Money{AmountMinor: minor, Currency: o.Amount.Currency}
-	}
 	s := Summary{
 		Event:         o.Event.ID,
 		EventName:     spec.Name,
@@ -224,7 +200,6 @@ func New(o holdfast.Order, spec eventspec.Spec, layout *eventspec.Layout) Summar
 		Entries:       o.Entries,
 		Transfers:     o.Transfers,
 		ReturnUntil:   o.ReturnUntil,
-		PaidBy:        o.PaidBy,
 		InvoiceOpen:   o.InvoiceOpen,
 		Bill:          NewBill(&spec, layout, o.Tickets, o.OrderFee, o.Amount),
 		Order:         o.ID,
@@ -233,15 +208,13 @@ func New(o holdfast.Order, spec eventspec.Spec, layout *eventspec.Layout) Summar
 		Disputed:      o.Disputed,
 		SoldAt:        o.SoldAt,
 		Total:         o.Amount,
-		Captured:      money(o.Ledger.Captured),
-		RefundPending: money(o.Ledger.Owed),
-		Refunded:      money(o.Ledger.Refunded),
+		Status:        o.Status,
+		Balance:       o.Balance,
+		Refunds:       o.Refunds,
 		LogIndex:      o.LogPosition.Index,
 		order:         o,
 		layout:        layout,
 	}
-	s.PaidExternally = o.PayerByHand || o.Amount.AmountMinor > 0 &&
-		(o.SaleKind.ByStaff() || !spec.PaymentRules.Enabled())
 	for _, t := range o.Tickets {
 		s.Tickets = append(s.Tickets, NewTicket(layout, o.Code, t))
 	}
@@ -254,10 +227,11 @@ type Notification struct {
 	Event  holdfast.EventRef // Event.ID and Event.Shard must be set
 	Order  holdfast.OrderID
 	Reason holdfast.NotificationReason
-	// Tickets are the tickets that were refunded, moved, passed on or returned, and Amount is what the buyer got back. A refund may have no
-	// tickets. Both are zero if the notification is about the whole order.
+	// Tickets are those that were refunded, reseated, exchanged, passed on or returned. Amount is that of the refund or the
+	// payment. A refund may have no tickets. Both are zero if the notification is about the whole order.
 	Tickets []holdfast.TicketNumber
 	Amount  holdfast.Money
+	Refund  uint16 // the number of the refund that it is about, or 0
 	// Transfer is set if the notification is a mail to the friend of that transfer.
 	Transfer holdfast.TransferID
 	// Subject and Text are the organizer's own words: see holdfast.Effect.
@@ -267,12 +241,8 @@ type Notification struct {
 // NotificationFor returns the notification that an effect (a task in the shard's outbox) asks for. The effect must be
 // of kind EffectReceipt or EffectNotify.
 func NotificationFor(e holdfast.Effect) Notification {
-	n := Notification{Effect: e.ID, Event: e.Event, Order: e.Hold.Order(), Reason: e.Reason, Tickets: e.Tickets,
-		Transfer: e.Transfer, Subject: e.Subject, Text: e.Text}
-	if e.Reason == holdfast.NotificationRefunded || e.Reason == holdfast.NotificationRefundGranted {
-		n.Amount = e.Amount
-	}
-	return n
+	return Notification{Effect: e.ID, Event: e.Event, Order: e.Hold.Order(), Reason: e.Reason, Tickets: e.Tickets,
+		Amount: e.Amount, Refund: e.Refund, Transfer: e.Transfer, Subject: e.Subject, Text: e.Text}
 }
 
 // Hash returns an id for the notification: a hash truncated to size bytes, in hex. It is the same for every delivery

@@ -120,16 +120,14 @@ func (s *sheet) draw() {
 		s.fact(l.Text("Date of the event"), l.Date(timezone.In(r.Starts.UnixMilli(), r.TimeZone)))
 	}
 	s.fact(l.Text("Order code"), r.Code.String())
-	s.fact(l.Text("Way of payment"), l.Text(waysOfPayment[r.SaleKind]))
+	s.fact(l.Text("Payment method"), l.Text(methodText(r)))
 
 	taxes := r.Taxes()
-	if !r.Due.IsZero() {
+	if sentences := paymentTexts(r, s.isInvoice, l); len(sentences) > 0 && !r.IsCreditNote() {
 		s.y += 2 * gap
-		for _, sentence := range demand(r, holdfast.Money{AmountMinor: taxes.Sum().GrossMinor, Currency: r.Currency}, l) {
+		for _, sentence := range sentences {
 			s.y = s.Text(margin, s.y, width, bold, sentence) + gap/2
 		}
-	} else if s.isInvoice && !r.IsCreditNote() {
-		s.y = s.Text(margin, s.y+2*gap, width, bold, l.Text("This invoice is paid."))
 	}
 
 	s.y += 4 * gap

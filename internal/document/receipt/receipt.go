@@ -1,5 +1,5 @@
 // Package receipt shows receipts and credit notes: their words, and their PDF. Apart from the addressee, it uses only
-// what the shard has put into a holdfast.Receipt, so a document reads the same whatever has changed since.
+// what the shard has put into a holdfast.Receipt, so only what a document says of payments can change.
 package receipt
 
 import (
@@ -36,7 +36,7 @@ func Reminder(o *holdfast.Order, all []holdfast.Receipt, l *locale.Locale) []str
 	if !o.InvoiceOpen || len(all) == 0 || all[0].Due.IsZero() {
 		return nil
 	}
-	return demand(&all[0], holdfast.Money{AmountMinor: o.InvoiceDueMinor(), Currency: o.Amount.Currency}, l)
+	return demand(&all[0], holdfast.Money{AmountMinor: o.Balance.DueMinor, Currency: o.Amount.Currency}, l)
 }
 
 // demand returns the sentences that ask for the payment of an invoice. r.Due must be set.
@@ -68,13 +68,13 @@ func LineText(kind holdfast.LedgerEntryKind, line holdfast.ReceiptLine, l *local
 	switch line.Kind {
 	case holdfast.PartOrderFee:
 		return cmp.Or(line.Name, l.Text("Fees"))
-	case holdfast.PartKeptFees:
+	case holdfast.PartKeptFees, holdfast.PartKeptPrice:
 		return l.Text("Kept by the organizer")
-	case holdfast.PartCredit:
+	case holdfast.PartCredit, holdfast.PartChargeback:
 		if line.GrossMinor > 0 {
 			return l.Text("Already given back")
 		}
-		if kind == holdfast.LedgerChargeback {
+		if line.Kind == holdfast.PartChargeback {
 			return l.Text("Chargeback")
 		}
 		return l.Text("Price reduction")
@@ -85,14 +85,57 @@ func LineText(kind holdfast.LedgerEntryKind, line holdfast.ReceiptLine, l *local
 var reasons = map[holdfast.LedgerEntryKind]string{
 	holdfast.LedgerRefund:           locale.Message("Refund"),
 	holdfast.LedgerProviderRefund:   locale.Message("Refund"),
+	holdfast.LedgerExchange:         locale.Message("Exchange"),
 	holdfast.LedgerCaptureFailed:    locale.Message("Payment failed"),
 	holdfast.LedgerInvoiceCancelled: locale.Message("Invoice cancelled"),
 	holdfast.LedgerChargeback:       locale.Message("Charged back"),
 }
 
-var waysOfPayment = map[holdfast.SaleKind]string{
-	holdfast.SoldByPayment: locale.Message("Online"),
-	holdfast.SoldByInvoice: locale.Message("By invoice"),
-	holdfast.SoldForCash:   locale.Message("Cash"),
-	holdfast.SoldByCard:    locale.Message("Card at the box office"),
+// methodText says how the sale of a document is paid, or returns "".
+func methodText(r *holdfast.Receipt) string {
+	if r.SaleKind != holdfast.SoldByInvoice && r.Method != 0 {
+		return methodTexts[r.Method]
+	}
+	return saleKindTexts[r.SaleKind]
+}
+
+// paymentTexts returns the sentences that say how far the sale of a receipt is paid.
+func paymentTexts(r *holdfast.Receipt, isInvoice bool, l *locale.Locale) (sentences []string) {
+	money := func(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: minor, Currency: r.Currency} }
+	add := func(text string) { sentences = append(sentences, text) }
+	if r.CreditMinor > 0 {
+		add(l.Text("Your exchanged tickets count towards this with {amount}.", "amount", l.Money(money(r.CreditMinor))))
+	}
+	switch {
+	case r.DueMinor > 0 && r.PaidMinor > 0:
+		add(l.Text("We have received {amount} so far.", "amount", l.Money(money(r.PaidMinor))))
+		fallthrough
+	case r.DueMinor > 0:
+		sentences = append(sentences, demand(r, money(r.DueMinor), l)...)
+	case !r.Due.IsZero() && r.PaidMinor == 0:
+		add(l.Text("This invoice is cancelled. You owe nothing."))
+	case !r.Due.IsZero():
+		add(l.Text("We have received {amount} by {day}. Nothing more is due.", "amount", l.Money(money(r.PaidMinor)),
+			"day", l.Day(timezone.In(r.PaidAt.UnixMilli(), r.TimeZone))))
+		if r.PaidMinor >= r.Taxes().Sum().GrossMinor {
+			add(l.Text("This invoice is paid."))
+		}
+	case isInvoice:
+		add(l.Text("This invoice is paid."))
+	}
+	return sentences
+}
+
+var methodTexts = map[holdfast.PaymentMethod]string{
+	holdfast.InCash:     locale.Message("Cash"),
+	holdfast.ByCard:     locale.Message("Card at the box office"),
+	holdfast.ByTransfer: locale.Message("Bank transfer"),
+}
+
+var saleKindTexts = map[holdfast.SaleKind]string{
+	holdfast.SoldByPayment:  locale.Message("Online"),
+	holdfast.SoldByInvoice:  locale.Message("By invoice"),
+	holdfast.SoldByExchange: locale.Message("Exchange"),
+	holdfast.SoldForCash:    locale.Message("Cash"),
+	holdfast.SoldByCard:     locale.Message("Card at the box office"),
 }

@@ -93,15 +93,6 @@ func TestHoldersSeeTheirTickets(t *testing.T) {
 	}
 }
 
-func TestAMovedTicketDoesNotLookFree(t *testing.T) {
-	o := order(1)
-	o.PaidBy = &holdfast.DateMove{}
-	o.Tickets[0].Amounts = holdfast.Amounts{}
-	if price := setOf(t, o, ticket.Holder{}).Tickets[0].Price; price != (holdfast.Money{}) {
-		t.Errorf("the ticket shows the price %v", price)
-	}
-}
-
 func TestPDFHasAPageForEachValidTicketAndIsAlwaysTheSame(t *testing.T) {
 	o := order(3)
 	o.Tickets[1].Status = holdfast.TicketRefunded

@@ -73,7 +73,7 @@ var reasons = map[holdfast.TicketStatus]string{
 	holdfast.TicketRefunded:       locale.Message("refunded"),
 	holdfast.TicketEventCancelled: locale.Message("cancelled"),
 	holdfast.TicketReturned:       locale.Message("returned for resale"),
-	holdfast.TicketMoved:          locale.Message("moved to another date"),
+	holdfast.TicketExchanged:      locale.Message("moved to another date"),
 }
 
 // For returns the tickets of an order that a holder may see, also those that are no longer valid. The buyer gets no code
@@ -87,7 +87,7 @@ func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 		}
 		p := Printable{Ticket: t, Holder: holder.Person.Name, Code: codes[i],
 			Reason: reasons[t.Status], DayNames: eventinfo.Days(order.Spec, t.Days)}
-		if holder.Only == 0 && order.PaidBy == nil {
+		if holder.Only == 0 {
 			p.Price = holdfast.Money{AmountMinor: t.Amounts.Total(), Currency: order.Total.Currency}
 		}
 		if !t.SeatReturned {

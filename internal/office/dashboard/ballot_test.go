@@ -152,7 +152,7 @@ func TestStaffAreToldThatTheHallIsSealed(t *testing.T) {
 	cashier.post(gala+"/sell", "key", "2", "seat", "1").want(409, sealed...)
 	cashier.post(gala+"/sell", "key", "3", "do", "add", "count", "1", "offer", "Best seats").want(409, sealed...)
 	cashier.post(gala+"/block", "seats", "Stalls/A/2").want(200, sealed...)
-	cashier.post(gala+order+"/move", "ticket", "1", "seat", "5").want(200, sealed...)
+	cashier.post(gala+order+"/move", "reviewed", "1", "ticket", "1", "seat", "5").want(200, sealed...)
 }
 
 func TestADrawThatWaitsIsShown(t *testing.T) {

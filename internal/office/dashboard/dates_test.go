@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
@@ -76,18 +75,16 @@ func TestAMovedTicketIsInTheBooksOnce(t *testing.T) {
 	const receipts = "/dashboard/ledger/receipts.csv?period=2040&show=gala"
 	before := auditor.get(receipts).want(200, "E1-000001", "2041-03-12 19:30", "50.00").text
 
-	support.get(order).want(200, "Move to another date")
-	support.get(order+"/change-date").want(200, "Wednesday, 13 March 2041", `name="ticket" value="2" checked`)
-	support.post(order+"/change-date", "date", secondDate, "ticket", "2").want(200, "Mark one seat")
+	support.get(order).want(200, "Exchange, or sell add-ons")
+	support.get(order+"/change").want(200, "Wednesday, 13 March 2041", `name="ticket" value="2">`)
+	support.post(order+"/change", "date", secondDate, "ticket", "2").want(200, "Mark one seat")
 	for range 2 { // the form is sent twice
-		support.post(order+"/change-date", "key", "k", "date", secondDate, "ticket", "2", "seat", "4").
-			want(200, "This is their new order", "Großmann", "came from another date")
+		support.post(order+"/change", "key", "k", "date", secondDate, "ticket", "2", "seat", "4", "difference", "0").
+			want(200, "This is the new, linked order", "Großmann", "These tickets replace those of")
 	}
 	moved := support.get(order).want(200).find(`href="(/dashboard/events/` + secondDate + `/orders/ord_\w+)"`)
 	support.post(gala+"/orders", "query", "grossmann").want(200, order, moved)
-	if after := auditor.get(receipts).text; after != before {
-		t.Errorf("the move has changed the documents:\n%s\nto\n%s", before, after)
-	}
+	auditor.get(receipts).want(200, before, "E1-000002,credit_note,exchange,E1-000001", "-25.00", "E2-000001,receipt")
 
 	date, err := s.client.Event(s.Context(), holdfast.EventRef{Name: secondDate})
 	s.must(err)
@@ -95,7 +92,7 @@ func TestAMovedTicketIsInTheBooksOnce(t *testing.T) {
 	s.must(err)
 	_, err = conn.Of(s.client).Submit(s.Context(), date.EventRef, &command.Refund{Order: id, Reason: holdfast.RefundOrganizer})
 	s.must(err)
-	auditor.get(receipts).want(200, "E1-000002,credit_note,refund,E1-000001", "-25.00").lacks("E1-000003", "E2-", "E3-")
+	auditor.get(receipts).want(200, "E2-000002,credit_note,refund,E2-000001").lacks("E1-000003", "E3-")
 }
 
 // moveSecondTicket sells two tickets for cash, and moves the second to seat 4 of secondDate. It returns both orders.
@@ -108,7 +105,7 @@ func (s *site) moveSecondTicket(b *browser) (payer, moved string) {
 		client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: holdfast.SoldForCash, Amount: h.Total()})
 	s.must(err)
 	payer = gala + "/orders/" + h.ID.Order().String()
-	b.post(payer+"/change-date", "date", secondDate, "ticket", "2", "seat", "4").want(200, "This is their new order")
+	b.post(payer+"/change", "date", secondDate, "ticket", "2", "seat", "4", "difference", "0").want(200, "This is the new, linked order")
 	return payer, b.get(payer).want(200).find(`href="(/dashboard/events/` + secondDate + `/orders/ord_\w+)"`)
 }
 
@@ -119,7 +116,7 @@ func TestTheRefundOfAMovedTicketIsShownFirst(t *testing.T) {
 	owner := s.as(holdfast.RoleOwner)
 	addDates(owner)
 	_, moved := s.moveSecondTicket(owner)
-	owner.post(moved+"/refund/preview", "ticket", "1").want(200, "seat 5<td>€25.00", "Pay it out in cash")
+	owner.post(moved+"/refund/preview", "ticket", "1").want(200, "seat 5<td>€25.00", "Pay €25.00 out in cash")
 }
 
 func TestPayingOutForACancelledDateLeavesTheOtherTicketsValid(t *testing.T) {
@@ -129,14 +126,14 @@ func TestPayingOutForACancelledDateLeavesTheOtherTicketsValid(t *testing.T) {
 	addDates(owner)
 	payer, moved := s.moveSecondTicket(owner)
 	owner.post("/dashboard/events/"+secondDate+"/date/cancel", "confirm", secondDate).want(200)
-	pending := "/dashboard/events/" + secondDate + "/orders?state=refund_pending"
+	pending := "/dashboard/events/" + secondDate + "/orders?state=refund_due"
 	owner.get(pending).want(200, moved)
-	owner.get(payer).want(200, "Return €25.00 yourself")
+	owner.get(moved).want(200, "You owe the buyer €25.00")
 	for range 2 {
-		owner.post(payer+"/refund", "owed", "1", "reference", "till 1").
-			want(200, "€25.00 returned by hand: till 1", "Refunded: €25.00", `name="ticket" value="1"`).
-			lacks("yourself")
+		owner.post(moved+"/pay-out", "key", "k", "refund", "1", "reference", "till 1").
+			want(200, "the buyer has the money", "· till 1").lacks("You owe")
 	}
+	owner.get(payer).want(200, `name="ticket" value="1"`, ">Paid<")
 	owner.get(pending).want(200).lacks(moved)
 }
 
@@ -204,17 +201,10 @@ func TestAMovedTicketIsCalledSoAtItsOldDoorAndIsNotPromisedAReturn(t *testing.T)
 	payer, moved := s.moveSecondTicket(owner)
 	code := owner.get(payer).find(`<br><strong>(\w+)</strong>`)
 	scan := strings.NewReader(`{"ticket": "` + code + `-2", "door": "North"}`)
-	owner.read(owner.http.Post(s.url+"/dashboard/api/events/gala/scans", "application/json", scan)).want(200, `"verdict":"moved"`)
+	owner.read(owner.http.Post(s.url+"/dashboard/api/events/gala/scans", "application/json", scan)).want(200, `"verdict":"exchanged"`)
 
 	// It was paid in cash, which only staff can give back.
-	id, err := holdfast.ParseOrderID(path.Base(moved))
-	s.must(err)
-	date := s.named(secondDate)
-	o, err := s.client.GetOrder(s.Context(), date.EventRef, id)
-	s.must(err)
-	if !ordersummary.New(o, date.Spec, date.Layout).PaidExternally {
-		t.Error("pages and mails take the order for one that the provider can refund")
-	}
+	owner.post(moved+"/refund", "ticket", "1").want(200, "Refund 1: Cash")
 }
 
 func TestACorrectedAddressReachesTheOrdersOfAMove(t *testing.T) {
@@ -238,13 +228,15 @@ func TestAFailedRefundShowsOnTheMovedOrder(t *testing.T) {
 	owner := s.as(holdfast.RoleOwner)
 	addDates(owner)
 	payer, answer := s.sellByCard()
-	owner.post(payer+"/change-date", "date", secondDate, "ticket", "1", "seat", "4").want(200, "This is their new order")
+	owner.post(payer+"/change", "date", secondDate, "ticket", "1", "seat", "4", "difference", "0").want(200, "This is the new, linked order")
 	moved := owner.get(payer).want(200).find(`href="(/dashboard/events/` + secondDate + `/orders/ord_\w+)"`)
 	owner.post(moved+"/refund", "ticket", "1").want(200)
 	answer(holdfast.EffectFailed)
-	owner.get(moved).want(200, "A refund of that order has failed")
-	s.as(holdfast.RoleBoxOffice).get(payer).want(200, "The refund of €25.00 failed", "Ask an owner")
-	owner.post(payer+"/refund", "owed", "1", "reference", "till 1").want(200, "nothing was recorded")
+	cashier := s.as(holdfast.RoleBoxOffice)
+	cashier.get(moved).want(200, "The refund of €25.00 failed").lacks("Try the refund again")
+	cashier.get(payer).want(200, ">Exchanged<").lacks("failed")
+	cashier.post(moved+"/pay-out", "refund", "1", "by", "cash").want(200, "the buyer has the money", ">Refunded<")
+	owner.post(moved+"/pay-out", "refund", "1", "by", "cash").want(200, "nothing was recorded")
 }
 
 func TestDatesBeyondTheQuotaAreNotAddedInPart(t *testing.T) {

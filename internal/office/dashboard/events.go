@@ -23,6 +23,8 @@ type listedDate struct {
 	pagedata.ListedEvent
 	Starts time.Time // at the venue; zero without a date
 	Page   *request  // for the paths of its pages, and for what the person may do there
+
+	NeedsAttention bool // only the first page sets it
 }
 
 // listDates reads a page of the events of one of the person's organizations.

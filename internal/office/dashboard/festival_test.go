@@ -81,12 +81,13 @@ func TestADayTicketBecomesAPassOnlyAfterAWarning(t *testing.T) {
 
 func TestAHolderOfAFullDayCanMoveToAPass(t *testing.T) {
 	b := newFestival(t)
-	saturday := dunes + "/orders/" + b.sellAtFestival("Saturday ticket").ID.String() + "/move"
-	sunday := dunes + "/orders/" + b.sellAtFestival("Sunday ticket").ID.String() + "/move"
+	saturday := dunes + "/orders/" + b.sellAtFestival("Saturday ticket").ID.String() + "/change"
+	sunday := dunes + "/orders/" + b.sellAtFestival("Sunday ticket").ID.String() + "/change"
 	b.form(dunes+"/edit/details").send("days[Saturday].capacity", "1").confirm()
 	b.post(sunday, "ticket", "1", "standing", "Festival pass").want(200, "has no places left")
 	b.get(saturday).want(200, "<option>Festival pass")
-	b.post(saturday, "ticket", "1", "standing", "Festival pass").want(200, "The tickets were moved")
+	b.post(saturday, "ticket", "1", "standing", "Festival pass", "difference", "0", "by", "waive").
+		want(200, "The order was changed")
 }
 
 // A scanner that is still set to the old name of an entrance must not become a door for everyone.

@@ -1,13 +1,17 @@
 package dashboard
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/document/orderjson"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
@@ -27,10 +31,10 @@ type orderView struct {
 }
 
 var orderTones = map[string]string{"paid": "good", "refund_failed": "bad", "disputed": "bad", "unpaid": "warn",
-	"invoice_open": "warn"}
+	"invoice_open": "warn", "refund_due": "warn"}
 
 func (req *request) orderView(o pagedata.LinkedOrder) orderView {
-	state := o.DisplayState()
+	state := o.Status.String()
 	return orderView{LinkedOrder: o, Summary: ordersummary.New(o.Order.Order, req.Event.Spec, req.Event.Layout),
 		Status: req.StateText(state), Tone: orderTones[state], Sold: req.Local(o.SoldAt.UnixMilli())}
 }
@@ -73,7 +77,7 @@ func (d *Dashboard) orderPage(req *request) error {
 		Changes                   []ordersummary.Change
 		NewTotal                  holdfast.Money
 		History                   []organizer.HistoryEntry
-		PayersRefundFailed        bool
+		Linked                    []linkView
 	}{orderView: req.orderView(o), Action: req.Base() + "/orders/" + o.ID.String(), CanEdit: req.hasRole(orderEditors),
 		CanResolveRefund: req.hasRole(refundManagers)}
 	page.Changes, page.NewTotal = page.Summary.Changes(locale.English)
@@ -82,24 +86,10 @@ func (d *Dashboard) orderPage(req *request) error {
 	if err != nil {
 		return err
 	}
-	if page.PayersRefundFailed, err = req.hasFailedRefund(o.PaidBy); err != nil {
-		return err
-	}
+	page.Linked = req.linksOf(page.orderView)
 	page.History = history.Items
 	slices.Reverse(page.History)
 	return req.render("order", page)
-}
-
-// hasFailedRefund reports whether a refund of the order that a move leads to has failed. move may be nil. It needs req.Dates.
-func (req *request) hasFailedRefund(move *holdfast.DateMove) (bool, error) {
-	for _, date := range req.Dates {
-		if move != nil && date.Event.ID == move.Event {
-			o, err := pagedata.Order.Call(req.Context(), req.caller(),
-				organizer.OrderRef{Event: date.Event.Name, Order: move.Order.String()})
-			return len(o.FailedRefunds) > 0, err
-		}
-	}
-	return false, nil
 }
 
 // orderForm returns the handler for a form on an order's page. The callback applies the form and returns the success
@@ -124,15 +114,67 @@ func (req *request) orderAction(id holdfast.OrderID) organizer.OrderAction {
 }
 
 func changeBuyer(req *request, id holdfast.OrderID) (string, error) {
-	o, err := organizer.ChangeBuyer.Call(req.Context(), req.caller(), organizer.BuyerChange{
-		OrderAction: req.orderAction(id),
-		Name:        req.PostFormValue("name"),
-		Mail:        req.PostFormValue("mail"),
-	})
+	change := organizer.BuyerChange{OrderAction: req.orderAction(id), Name: req.PostFormValue("name"),
+		Mail: req.PostFormValue("mail")}
+	if req.PostForm.Has("billing.name") {
+		change.Billing = &organizer.Billing{Name: req.PostFormValue("billing.name"),
+			Address: req.PostFormValue("billing.address"), TaxID: req.PostFormValue("billing.tax_id")}
+	}
+	o, err := organizer.ChangeBuyer.Call(req.Context(), req.caller(), change)
 	if o.Mail == "" {
-		return "The name is saved. The order has no address, so no mail was sent.", err
+		return "It is saved. The order has no address, so no mail was sent.", err
 	}
 	return "The mail is on its way.", err
+}
+
+func eraseBuyer(req *request, id holdfast.OrderID) (string, error) {
+	if req.PostFormValue("sure") == "" {
+		return "", apierror.Invalid("sure", "tick the box to confirm; nothing was erased")
+	}
+	erased, err := organizer.EraseBuyer.Call(req.Context(), req.caller(),
+		organizer.OrderRef{Event: req.Event.Name, Order: id.String()})
+	return fmt.Sprintf("The buyer is erased. Records: %d. Events: %d.", erased.Records, erased.Events), err
+}
+
+// linkView describes a linked order.
+type linkView struct{ Text, Path, Code, When string }
+
+// linksOf describes the orders that are linked to one. It needs req.Dates.
+func (req *request) linksOf(o orderView) (all []linkView) {
+	for _, link := range o.Links {
+		v := linkView{Text: "Also of this purchase:", Code: link.Code.String()}
+		switch {
+		case link.Relation == holdfast.PendingChange:
+			continue
+		case link.Relation == holdfast.Successor && len(link.Tickets) > 0:
+			v.Text = strings.Join(orderjson.TicketNames(o.Code, link.Tickets), ", ") + " exchanged for"
+		case link.Relation == holdfast.Successor:
+			v.Text = "Add-ons bought later:"
+		case link.Relation == holdfast.Origin && len(link.Tickets) > 0:
+			v.Text = "These tickets replace those of"
+		case link.Relation == holdfast.Origin:
+			v.Text = "These add-ons belong to"
+		}
+		for _, date := range req.Dates {
+			if date.Event.ID == link.Event {
+				v.Path = date.Base() + "/orders/" + link.Order.String()
+				v.When = eventinfo.When(&date.Event.Spec, locale.English)
+			}
+		}
+		all = append(all, v)
+	}
+	return all
+}
+
+// SoldBy returns the name of the order's kind of sale, as corrected.
+func (o orderView) SoldBy() string { return o.SoldAs().String() }
+
+// MayReseat reports whether staff can give a ticket of the order another seat.
+func (o orderView) MayReseat() bool { return o.AllowsAny(holdfast.StaffMayReseat, time.Time{}) }
+
+// MayRefund reports whether staff can refund one of the order's tickets.
+func (o orderView) MayRefund(t ordersummary.Ticket) bool {
+	return o.Allows(t.Ticket, holdfast.StaffMayRefund, time.Time{})
 }
 
 func recallTicket(req *request, id holdfast.OrderID) (string, error) {
@@ -142,21 +184,6 @@ func recallTicket(req *request, id holdfast.OrderID) (string, error) {
 			OrderAction: req.orderAction(id),
 			Ticket:      number,
 		})
-}
-
-func resolveFailedRefund(req *request, _ holdfast.OrderID) (string, error) {
-	event := organizer.EventAction{Event: req.Event.Name, IdempotencyKey: req.formKey()}
-	effect := req.PostFormValue("effect")
-	if req.PostFormValue("retry") != "" {
-		retry := organizer.EffectsRetry{EventAction: event, Effects: []string{effect}}
-		return "The refund is tried again.", call(req, organizer.RetryEffects, retry)
-	}
-	refund := organizer.ManualRefundRequest{
-		EventAction: event,
-		Effect:      effect,
-		Reference:   strings.TrimSpace(req.PostFormValue("reference")),
-	}
-	return "Recorded: the buyer has the money.", call(req, organizer.MarkRefunded, refund)
 }
 
 // AuthorName returns who has made a change, for the staff of the order's organization.

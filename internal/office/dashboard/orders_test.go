@@ -22,12 +22,14 @@ func TestSupportHelpsABuyer(t *testing.T) {
 	b.post(gala+"/orders", "query", "quux").want(200, order).lacks("Großmann")
 	b.post(gala+"/orders", "query", "Stalls/A/6", "format", "csv").want(200, "Großmann").lacks("Quux")
 	b.get(gala+"/orders?state=refunded").want(200, "No order was found")
-	b.get(order+"/move").want(200, `value="1" class="own"`, `name="ticket" value="2" checked`)
-	b.post(order+"/move", "ticket", "2", "seat", "5").want(200, "seat 6 is sold")
-	b.post(order+"/move", "ticket", "1", "ticket", "2", "seat", "10").want(200,
+	b.get(order+"/move").want(200, `value="1" class="own"`, `name="ticket" value="2">`)
+	b.post(order+"/move", "ticket", "2", "seat", "10").want(200, "seat 2<td>Stalls, row B, seat 1", "go back on sale")
+	b.get(order).want(200).lacks("row B")
+	b.post(order+"/move", "reviewed", "1", "ticket", "2", "seat", "5").want(200, "seat 6 is sold")
+	b.post(order+"/move", "reviewed", "1", "ticket", "1", "ticket", "2", "seat", "10").want(200,
 		"one seat for each chosen ticket (2), not 1", `row B, seat 1: stalls" checked`)
 	for range 2 { // a double click
-		b.post(order+"/move", "key", "k", "ticket", "2", "seat", "10", "block", "on").want(200, "were moved",
+		b.post(order+"/move", "reviewed", "1", "key", "k", "ticket", "2", "seat", "10", "block", "on").want(200, "were moved",
 			"Moved from Stalls, row A, seat 2 to Stalls, row B, seat 1")
 	}
 	b.post(order+"/refund", "resell", "on").want(200, "choose at least one")
@@ -49,7 +51,7 @@ func TestTicketsMoveToAStandingSection(t *testing.T) {
 	order := gala + "/orders/" + s.sell(0, 1, 2).String()
 	b := s.as(holdfast.RoleSupport)
 	b.get(order+"/move").want(200, "<option>Floor")
-	b.post(order+"/move", "ticket", "1", "ticket", "2", "ticket", "3", "seat", "7", "standing", "Floor").
+	b.post(order+"/move", "reviewed", "1", "ticket", "1", "ticket", "2", "ticket", "3", "seat", "7", "standing", "Floor").
 		want(200, "seat 1 to Stalls, row A, seat 8", "seat 2 to Floor", "seat 3 to Floor")
 }
 
@@ -117,7 +119,8 @@ func TestNameIsCorrectedWithoutAnAddress(t *testing.T) {
 	s.must(err)
 	order := gala + "/orders/" + h.ID.Order().String()
 	b := s.as(holdfast.RoleSupport)
-	b.post(order+"/buyer", "name", " ").want(200, "nothing was sent").lacks(" required")
+	b.post(order+"/buyer", "name", " ").want(200, "nothing was sent").lacks(`autocomplete="off" required></label>
+    <button>Save and send`)
 	b.post(order+"/buyer", "name", "Ida\nQuux").want(200, "one printable line")
 	b.post(order+"/buyer", "name", "Ida Quux").want(200, "no mail was sent", "<h2>Ida Quux")
 }
@@ -155,14 +158,14 @@ func TestInvoiceIsReturnedByHand(t *testing.T) {
 	s := newSite(t)
 	order := gala + "/orders/" + s.sell(0, 1).String()
 	b := s.as(holdfast.RoleOwner)
-	b.post(order+"/refund", "ticket", "1", "reference", "till 2").want(200, "€25.00 returned by hand: till 2")
+	b.post(order+"/refund", "ticket", "1", "reference", "till 2").want(200, "Refund 1: Bank transfer", "· till 2")
 	b.post(gala+"/orders", "query", "till 2").want(200, order)
-	b.get(gala+"/reports/orders.json").want(200, `"refunded_minor":0,"refunded_by_hand_minor":2500`)
+	b.get(gala+"/reports/orders.json").want(200, `"refunded_minor":2500`, `"refunded_manually_minor":2500`)
 	b.post(gala+"/date/cancel", "confirm", "gala").want(200, "return this money yourself</a><td>1")
-	b.get(gala+"/orders?state=refund_pending").want(200, order)
-	b.post(order+"/refund", "owed", "1").want(200, "nothing was recorded", "Return €25.00 yourself")
-	b.post(order+"/refund", "owed", "1", "reference", "SEPA 7").want(200, "€25.00 returned by hand: SEPA 7").
-		lacks("yourself")
+	b.get(b.get(gala+"/date").find(`href="([^"]+)">[^<]*return this money yourself`)).want(200, order)
+	b.get("/dashboard/").want(200, "1 refund to pay out")
+	b.post(order+"/refund", "ticket", "2", "by", "cash").want(200, "You owe the buyer €25.00")
+	b.post(order+"/pay-out", "refund", "2", "reference", "SEPA 7").want(200, "· SEPA 7").lacks("You owe")
 	b.get(gala+"/date").want(200, "Orders refunded<td>1", "Money refunded<td>€50.00").lacks("this money yourself")
 }
 
@@ -203,16 +206,15 @@ func TestFailedRefundIsReturnedByHand(t *testing.T) {
 	b := s.as(holdfast.RoleOwner)
 	b.post(gala+"/date/cancel", "confirm", "yes").want(200, "nothing was cancelled")
 	b.post(gala+"/date/cancel", "confirm", "gala").want(200, "In progress", "Refunds being sent<td>1")
-	b.get(b.get(order).find(`(/o/[^"]+)">Show the buyer`)).want(200, "We will refund €25.00").lacks("have refunded")
+	b.get(b.get(order).find(`(/o/[^"]+)">Show the buyer`)).want(200, "We are refunding €25.00").lacks("have refunded")
 	answer(holdfast.EffectFailed)
 	b.get(gala+"/date").want(200, "Needs your attention")
 	b.get(gala+"/orders?state=refund_failed").want(200, order)
 	b.get(gala+"/reports/orders.csv").want(200, ",refund_failed,0,")
-	b.post(order+"/failed-refund", "effect", "eff_2", "retry", "1").want(200, "Refund pending")
+	b.post(order+"/retry-refund", "refund", "1").want(200, "Refund pending")
 	answer(holdfast.EffectFailed)
 	b.get(order).want(200, "The refund of €25.00 failed")
-	b.post(order+"/failed-refund", "effect", "eff_2", "reference", "transfer 7").want(200,
-		"€25.00 returned by hand: transfer 7")
+	b.post(order+"/pay-out", "refund", "1", "reference", "transfer 7").want(200, "Refund 1: Bank transfer", "· transfer 7")
 	b.get(gala+"/date").want(200, ">Done<", "Orders refunded<td>1")
 }
 
@@ -224,7 +226,7 @@ func TestRefundIsReviewedFirst(t *testing.T) {
 		b.post(order+"/refund/preview", "amount", amount).want(200, why).lacks("confirm-refund", "New total")
 	}
 	b.post(order+"/refund/preview", "ticket", "2", "amount", "20.00", "resell", "on").want(200, "seat 2<td>€25.00",
-		"Kept fees<td>−€5.00", "The buyer gets<td>€20.00", `name="ticket" value="2"`)
+		"Kept price<td>−€5.00", "The buyer gets<td>€20.00", `name="ticket" value="2"`)
 	review := b.post(order+"/refund/preview", "amount", "5", "resell", "on").want(200, "Refund €5.00",
 		"does not change")
 	b.get(order).want(200).lacks("New total")

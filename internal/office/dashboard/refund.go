@@ -15,34 +15,20 @@ import (
 
 // refundRequest parses the refund form.
 func (req *request) refundRequest(id holdfast.OrderID) (refund organizer.RefundRequest, err error) {
-	// The field "owed" is set only by the form in which the organizer records a refund that they paid by hand after a
-	// cancellation. That form lists no tickets.
 	refund = organizer.RefundRequest{
 		OrderAction:     req.orderAction(id),
-		Owed:            req.PostFormValue("owed") != "",
 		Tickets:         req.PostForm["ticket"],
 		KeepSeats:       req.PostFormValue("resell") == "",
 		ManualReference: strings.TrimSpace(req.PostFormValue("reference")),
 		By:              req.PostFormValue("by"),
 		EvenIfUsed:      req.PostFormValue("used") != "",
 		ExpectedMinor:   req.shownMinor("expected"),
-		ExpectedPaidOut: req.PostFormValue("paid_out"),
+		ExpectedMethod:  req.PostFormValue("paid_out"),
 	}
 	if req.PostFormValue("fees") != "" {
 		refund.Reason = holdfast.RefundOrganizer.String()
 	}
-	switch text := strings.TrimSpace(req.PostFormValue("amount")); {
-	case text != "":
-		amount, err := holdfast.ParseMoney(text, req.Event.Spec.Currency)
-		if err != nil {
-			return refund, apierror.Invalid("amount", "%v; nothing was refunded", err)
-		} else if amount.AmountMinor == 0 {
-			return refund, apierror.Invalid("amount", "it must be more than 0; nothing was refunded")
-		}
-		refund.AmountMinor = &amount.AmountMinor
-	case refund.Owed && refund.ManualReference == "" && refund.By == "":
-		err = apierror.Invalid("by", "say how the money goes back; nothing was recorded")
-	case !refund.Owed && len(refund.Tickets) == 0:
+	if refund.AmountMinor, err = req.formAmount(); err == nil && refund.AmountMinor == nil && len(refund.Tickets) == 0 {
 		err = apierror.Invalid("ticket", "choose at least one ticket; nothing was changed")
 	}
 	return refund, err

@@ -45,7 +45,8 @@ var functions = template.FuncMap{
 	"part":    func(n, all int) meter { return meter{Done: n, All: max(all, 1)} },
 }
 
-var tones = map[string]string{report.OnSale: "good", report.InBallot: "good", report.SoldOut: "good", report.Paused: "warn"}
+var tones = map[string]string{report.OnSale: "good", report.InBallot: "good", report.SoldOut: "good", report.Paused: "warn",
+	report.NoAccount: "bad"}
 
 // meter is a progress bar that shows Done and Held as fractions of All.
 type meter struct{ Done, Held, All int }

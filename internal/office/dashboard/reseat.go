@@ -2,8 +2,10 @@ package dashboard
 
 import (
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -14,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
-// The page on which staff move tickets: they tick the tickets, and mark as many free seats on the map.
+// The page on which staff move tickets: they tick the tickets, mark as many free seats on the map, and see a review.
 
 // reseatPage is the data of reseat.html.
 type reseatPage struct {
@@ -28,6 +30,39 @@ type reseatPage struct {
 type movableTicket struct {
 	ordersummary.Ticket
 	Chosen bool
+}
+
+// ticketsThatAllow lists tickets for a form. Only those that the request has ticked are chosen.
+func (req *request) ticketsThatAllow(o orderView, action holdfast.TicketActions) (all []movableTicket) {
+	for _, t := range o.Summary.Tickets {
+		if o.Allows(t.Ticket, action, time.Time{}) {
+			all = append(all, movableTicket{t, slices.Contains(req.PostForm["ticket"], strconv.Itoa(int(t.Number)))})
+		}
+	}
+	return all
+}
+
+// renderReseatReview shows which ticket would get which seat.
+func (req *request) renderReseatReview(move *organizer.ReseatRequest) error {
+	o, err := req.order()
+	if err != nil {
+		return err
+	}
+	type seatMove struct {
+		ordersummary.Ticket
+		To string
+	}
+	page := struct {
+		orderView
+		Moves []seatMove
+		Form  url.Values
+	}{orderView: req.orderView(o), Form: req.fields("ticket", "seat", "standing", "block")}
+	for _, t := range page.Summary.Tickets {
+		if at := slices.Index(move.Tickets, strconv.Itoa(int(t.Number))); at >= 0 {
+			page.Moves = append(page.Moves, seatMove{t, move.To[at]})
+		}
+	}
+	return req.render("reseatreview", page)
 }
 
 func (d *Dashboard) reseatPage(req *request) error { return req.renderReseat(nil) }
@@ -47,12 +82,7 @@ func (req *request) renderReseat(refused error) error {
 	if refused != nil {
 		page.Problem = req.saleProblem(refused)
 	}
-	for _, t := range page.Summary.Tickets {
-		if t.Valid() && !t.Extra {
-			chosen := refused == nil || slices.Contains(req.PostForm["ticket"], strconv.Itoa(int(t.Number)))
-			page.Movable = append(page.Movable, movableTicket{t, chosen})
-		}
-	}
+	page.Movable = req.ticketsThatAllow(page.orderView, holdfast.StaffMayReseat)
 	page.Standing = standingSections(e, seats)
 	if req.FormValue("part") == "" && len(page.Movable) > 0 {
 		err := req.draw(&e.Spec, func() { req.Form.Set("part", strconv.Itoa(partWith(e, page.Movable[0].Seat))) })
@@ -113,6 +143,8 @@ func (d *Dashboard) reseat(req *request) error {
 	case len(move.To) != len(move.Tickets):
 		err = apierror.Invalid("seat", "mark one seat for each chosen ticket (%d), not %d; nothing was moved",
 			len(move.Tickets), len(move.To))
+	case req.PostFormValue("reviewed") == "":
+		return req.renderReseatReview(&move)
 	default:
 		err = call(req, organizer.Reseat, move)
 	}

@@ -466,7 +466,7 @@ func (d *Dashboard) showTickets(req *request) error {
 
 var saleKindTexts = map[string]string{"payment": "Online", "card": "Card on your terminal", "free": "Free of charge"}
 
-// PaidBy returns the label of a way of payment, given the name of its holdfast.SaleKind.
+// PaidBy returns the label of a payment method, given the name of its holdfast.SaleKind.
 func (req *request) PaidBy(name string) string { return cmp.Or(saleKindTexts[name], capitalize(name)) }
 
 // CashierName returns a cashier's name without the organization.
@@ -489,9 +489,9 @@ type cashierDay struct {
 }
 
 type cashierTotal struct {
-	By                            string
-	Orders, Tickets               int
-	Sold, Collected, PaidOut, Net holdfast.Money
+	By                                       string
+	Orders, Tickets                          int
+	Sold, Collected, Corrected, PaidOut, Net holdfast.Money
 }
 
 func (d *Dashboard) takingsPage(req *request) error {
@@ -511,25 +511,12 @@ func (d *Dashboard) takingsPage(req *request) error {
 		}
 		money := func(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: minor, Currency: t.Currency} }
 		cashiers[at].Totals = append(cashiers[at].Totals, cashierTotal{req.PaidBy(t.By), t.Orders, t.Tickets,
-			money(t.SoldMinor), money(t.CollectedMinor), money(t.RefundedMinor), money(t.NetMinor())})
+			money(t.SoldMinor), money(t.CollectedMinor), money(t.CorrectedMinor), money(t.RefundedMinor), money(t.NetMinor())})
 	}
 	return req.render("takings", map[string]any{"Day": takings.Day, "Cashiers": cashiers})
 }
 
-// InvoiceDue returns what is still to be paid of the order's invoice, in minor units.
-func (o orderView) InvoiceDue() int64 { return o.InvoiceDueMinor() }
-
 // HasEntered reports whether a ticket of the order that is not refunded has entered.
 func (o orderView) HasEntered() bool {
 	return slices.ContainsFunc(o.Order.Tickets, func(t holdfast.Ticket) bool { return t.Used() && !t.Refunded })
-}
-
-func settleInvoice(req *request, id holdfast.OrderID) (message string, err error) {
-	if req.PostFormValue("cancel") != "" {
-		return "The order is cancelled, and its seats are on sale again.", call(req, organizer.CancelInvoice,
-			organizer.InvoiceCancellation{OrderAction: req.orderAction(id), EvenIfUsed: req.PostFormValue("used") != ""})
-	}
-	return "Recorded: the invoice is paid.", call(req, organizer.MarkInvoicePaid,
-		organizer.InvoicePayment{OrderAction: req.orderAction(id), By: req.PostFormValue("by"),
-			ExpectedMinor: req.shownMinor("due")})
 }

@@ -54,10 +54,10 @@ func TestCashierSellsOnceAndPaysOut(t *testing.T) {
 	b.get(path+"/tickets.pdf?paper=stock").want(200, "/MediaBox[0 0 396 144]")
 	b.get(path+"/tickets.pdf?paper=roll").want(400, "a4 or stock")
 	b.get(path).want(200, "Ann Müller", "Cash · sold by")
-	b.post(path+"/refund/preview", "ticket", "2").want(200, "Pay it out in cash")
-	b.post(path+"/refund", "ticket", "2").want(200, "returned by hand: cash")
+	b.post(path+"/refund/preview", "ticket", "2").want(200, "Pay €25.00 out in cash")
+	b.post(path+"/refund", "ticket", "2").want(200, "Refund 1: Cash")
 	takings := "/sell/takings?day=" + s.cluster.Wall().UTC().Format(time.DateOnly)
-	b.get(gala+takings).want(200, "<td>Cash<td>1<td>3<td>€61.00<td>€0.00<td>€25.00<td><b>€36.00")
+	b.get(gala+takings).want(200, "<td>Cash<td>1<td>3<td>€61.00<td>€0.00<td>€0.00<td>€25.00<td><b>€36.00")
 	b.get(gala+"/sell/takings?day=2001-01-01").want(200, "No sales").lacks("€")
 	b.get(gala+"/reports").want(200, "Taken in cash<td>", "<td>Cash<td>2<td>€36.00")
 
@@ -185,18 +185,19 @@ func TestPayoutsCountInTheirOwnWay(t *testing.T) {
 	cash := sell("cash", "2500", "seat", "0")
 	invoice := sell("invoice", "5000", "seat", "1", "seat", "2")
 	b.post(invoice+"/invoice", "by", "cash").want(200, "the invoice is paid")
-	b.post(invoice+"/refund/preview", "ticket", "1").want(200, "Pay it out in cash")
-	b.post(invoice+"/refund", "ticket", "1").want(200, "Refunded: €25.00")
+	b.post(invoice+"/refund/preview", "ticket", "1").want(200, "Pay €25.00 out in cash")
+	b.post(invoice+"/refund", "ticket", "1").want(200, "Refund 1: ")
 	takings := gala + "/sell/takings?day=" + s.cluster.Wall().UTC().Format(time.DateOnly)
-	b.get(takings).want(200, "<td>Cash<td>1<td>1<td>€25.00<td>€50.00<td>€25.00<td><b>€50.00")
+	b.get(takings).want(200, "<td>Cash<td>1<td>1<td>€25.00<td>€50.00<td>€0.00<td>€25.00<td><b>€50.00")
 
 	s.as(holdfast.RoleOwner).post(gala+"/date/cancel", "confirm", "gala").want(200)
-	if form := b.get(cash).want(200).find(`(?s)id="returned">(.*?)</form>`); !strings.Contains(form, `value="transfer"`) {
+	if form := b.get(cash).want(200).find(`(?s)class="card pay-out"(.*?)</form>`); !strings.Contains(form, `value="transfer"`) {
 		t.Errorf("the form does not ask for the way:\n%s", form)
 	}
-	b.post(cash+"/refund", "owed", "1", "by", "transfer").want(200, "Refunded: €25.00")
-	b.post(invoice+"/refund", "owed", "1", "reference", "till 1").want(200, "Refunded: €50.00")
-	b.get(takings).want(200, "<td>€50.00<td>€50.00<td><b>€25.00", "<td>Transfer<td>0<td>0<td>€0.00<td>€0.00<td>€25.00")
+	b.post(cash+"/pay-out", "refund", "1", "by", "transfer").want(200, "Refund 1: ")
+	b.post(invoice+"/pay-out", "refund", "2", "by", "cash", "reference", "till 1").want(200, "Refund 2: Cash")
+	b.get(takings).want(200, "<td>€50.00<td>€0.00<td>€50.00<td><b>€25.00",
+		"<td>Transfer<td>0<td>0<td>€0.00<td>€0.00<td>€0.00<td>€25.00")
 }
 
 func TestAnExpiredBasketDoesNotSayThatNothingWasCharged(t *testing.T) {
@@ -220,10 +221,10 @@ func TestAConfirmationBooksOnlyTheMoneyThatItsPageShowed(t *testing.T) {
 
 	b.get(order).want(200, `name="due" value="5000"`)
 	b.post(order+"/refund", "amount", "10").want(200)
-	b.post(order+"/invoice", "due", "5000").want(200, "Another amount is due now", "€40.00 is not paid yet")
+	b.post(order+"/invoice", "due", "5000").want(200, "more than is due", "€40.00 is not paid yet")
 
 	b.post(order+"/refund/preview", "ticket", "1").
-		want(200, "No money goes back", `name="expected" value="2500"`, `name="paid_out" value=""`)
+		want(200, "The invoice falls by", `name="expected" value="2500"`, `name="paid_out" value=""`)
 	b.post(order+"/invoice", "due", "4000", "by", "cash").want(200, "the invoice is paid")
 	b.post(order+"/refund", "ticket", "1", "expected", "2500", "paid_out", "").want(200, "changed since the preview")
 	b.post(order+"/refund", "ticket", "1", "expected", "2400", "paid_out", "cash").want(200, "changed since the preview")

@@ -29,6 +29,9 @@ type week struct {
 	Tonight   []tonight
 	Coming    []listedDate
 
+	Attention        []eventProblems
+	AttentionProblem string // why that could not be read
+
 	ReadsSales   bool
 	Sales        []weekSales
 	SalesProblem string // why the sales could not be read
@@ -64,7 +67,7 @@ func (w week) Events(list string) string {
 }
 
 // weekPage shows the week of each of the person's organizations. A person who has just signed in, and has only ever had
-// one event, is redirected to that event.
+// one event, is redirected to that event, unless it needs attention.
 func (d *Dashboard) weekPage(req *request) error {
 	var page struct {
 		Weeks     []week
@@ -73,6 +76,7 @@ func (d *Dashboard) weekPage(req *request) error {
 	}
 	var dates []listedDate
 	hasPast := false
+	needsAttention := false
 	for _, user := range req.users {
 		w, coming, err := req.readWeek(user)
 		if err != nil {
@@ -81,12 +85,13 @@ func (d *Dashboard) weekPage(req *request) error {
 		page.Weeks = append(page.Weeks, w)
 		page.HasEvents = page.HasEvents || w.HasEvents
 		hasPast = hasPast || w.HasPast
+		needsAttention = needsAttention || len(w.Attention) > 0
 		dates = append(dates, coming...)
 	}
 	if len(dates) == 1 && !hasPast {
 		page.OnlyEvent = dates[0].Page
 	}
-	if page.OnlyEvent != nil && req.URL.Query().Has("start") {
+	if page.OnlyEvent != nil && !needsAttention && req.URL.Query().Has("start") {
 		http.Redirect(req.w, req.Request, page.OnlyEvent.Home(), http.StatusSeeOther)
 		return nil
 	}
@@ -111,7 +116,13 @@ func (req *request) readWeek(user holdfast.User) (w week, dates []listedDate, er
 
 	caller := req.callerFor(user.Organization)
 	now := req.d.Staff.Now()
+	if w.HasEvents && slices.Contains(organizer.ListAttention.Roles, user.Role) {
+		if w.Attention, err = req.readAttention(user); err != nil {
+			w.AttentionProblem = sentence(req.explain(err))
+		}
+	}
 	for _, date := range dates {
+		date.NeedsAttention = slices.ContainsFunc(w.Attention, func(e eventProblems) bool { return e.Base == date.Page.Base() })
 		switch {
 		case date.isOfEarlierNight(now):
 		case date.isTonight(now):

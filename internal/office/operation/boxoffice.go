@@ -25,21 +25,6 @@ import (
 
 func init() {
 	handle(organizer.Sell, sell)
-	handleChange(organizer.MarkInvoicePaid, func(c *Call, in *organizer.InvoicePayment) error {
-		way, err := holdfast.ParsePaymentWay(in.By)
-		if err != nil {
-			return err
-		}
-		o, err := c.Order(in.Order)
-		if err != nil {
-			return err
-		}
-		cmd := &command.MarkInvoicePaid{Order: o.ID, Way: way}
-		if in.ExpectedMinor != nil {
-			cmd.ExpectedMinor = *in.ExpectedMinor
-		}
-		return explainUnexpected(c.send(cmd), "another amount is due now: look at the order again")
-	}, showOrder)
 	handleChange(organizer.CancelInvoice, func(c *Call, in *organizer.InvoiceCancellation) error {
 		o, err := c.Order(in.Order)
 		if err != nil {
@@ -80,10 +65,8 @@ func sell(c *Call, in *organizer.SellRequest) (out organizer.Order, err error) {
 				Message: fmt.Sprintf("only a part of the group is sold, beginning with %s", holds[0].ID.Order())}
 		}
 	}
-	retryNeedsHolds := errors.Is(err, holdfast.Unknown) || errors.Is(err, holdfast.Unavailable) ||
-		errors.Is(err, holdfast.Overloaded)
 	for _, h := range holds {
-		if err != nil && in.Hold == "" && h.State == holdfast.HoldHeld && !retryNeedsHolds {
+		if err != nil && in.Hold == "" && h.State == holdfast.HoldHeld && !retryNeedsHold(err) {
 			// If this fails too, the hold expires.
 			_ = c.Client.Release(c, client.HoldRef{Event: c.Event.EventRef, Hold: h.ID, Buyer: h.Buyer})
 		}
@@ -108,6 +91,11 @@ func sell(c *Call, in *organizer.SellRequest) (out organizer.Order, err error) {
 		}
 	}
 	return out, nil
+}
+
+// retryNeedsHold reports whether a request that has failed may be repeated, and then gets the same hold by its key.
+func retryNeedsHold(err error) bool {
+	return errors.Is(err, holdfast.Unknown) || errors.Is(err, holdfast.Unavailable) || errors.Is(err, holdfast.Overloaded)
 }
 
 // groupOrdersMax is how many orders one sale can make.

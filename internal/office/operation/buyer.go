@@ -2,23 +2,30 @@ package operation
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
-// This file corrects the buyer of an order.
+// This file corrects or erases the buyer of an order.
 
-func init() { handleChange(organizer.ChangeBuyer, changeBuyer, showOrder) }
+func init() {
+	handleChange(organizer.ChangeBuyer, changeBuyer, showOrder)
+	handle(organizer.EraseBuyer, eraseBuyer)
+}
 
 var errNoVault = invalidOrder("master-keys-file", "names, addresses and answers need the master keys; nothing was changed")
 
-// changeBuyer corrects the name or the mail address of an order, and mails the order to the buyer. An empty field
+// changeBuyer corrects the name, the address or the invoice of an order, and mails the order to the buyer. An empty field
 // stays unchanged. If the order has no address, no mail is sent. It is safe to retry after an error.
 func changeBuyer(c *Call, in *organizer.BuyerChange) error {
 	o, err := c.Order(in.Order)
@@ -32,13 +39,13 @@ func changeBuyer(c *Call, in *organizer.BuyerChange) error {
 	if err != nil {
 		return err
 	}
-	// The named order comes last, so that a retry still finds the old address in it.
-	if !address.IsZero() && !o.Person.Mail.IsZero() && address != o.Person.Mail {
-		if err := c.correctOtherDates(&o, in.Name, address); err != nil {
+	correction := person.Person{Name: strings.TrimSpace(in.Name), Mail: address}
+	if in.Billing != nil {
+		if correction.Billing, err = person.CleanBilling(person.Billing(*in.Billing)); err != nil {
 			return err
 		}
 	}
-	return c.correctBuyer(&o, in.Name, address)
+	return c.correctBuyer(&o, correction)
 }
 
 // optionalAddress parses a field that may be left empty.
@@ -49,44 +56,41 @@ func optionalAddress(typed string) (email.Address, error) {
 	return email.Parse(typed)
 }
 
-// correctOtherDates gives the new address to the orders that a move has linked to o, as far as they have its old one. The
-// mails about a refund come from the order that has paid.
-func (c *Call) correctOtherDates(o *report.Order, name string, address email.Address) error {
-	links := slices.Clone(o.MovedTo)
-	if o.PaidBy != nil {
-		links = []holdfast.DateMove{*o.PaidBy}
-	}
-	for i := 0; i < len(links); i++ {
-		if links[i].Order == o.ID {
-			continue
-		}
-		date, err := c.DataClient.Event(c, holdfast.EventRef{ID: links[i].Event})
-		if err != nil {
-			return err
-		}
-		there := *c
-		there.Event = &date
-		other, err := there.Order(links[i].Order.String())
-		if err != nil {
-			return err
-		}
-		if other.PaidBy == nil { // it has paid, and so lists all the others
-			links = append(links, other.MovedTo...)
-		}
-		if other.Person.Mail == o.Person.Mail {
-			if err := there.correctBuyer(&other, name, address); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+// corrected returns a buyer with those fields of a correction that are set.
+func corrected(buyer, correction person.Person) person.Person {
+	buyer.Name = cmp.Or(correction.Name, buyer.Name)
+	buyer.Mail = cmp.Or(correction.Mail, buyer.Mail)
+	buyer.Billing = cmp.Or(correction.Billing, buyer.Billing)
+	return buyer
 }
 
-func (c *Call) correctBuyer(o *report.Order, name string, address email.Address) error {
-	name = strings.TrimSpace(name)
-	buyer := o.Person
-	buyer.Name = cmp.Or(name, buyer.Name)
-	buyer.Mail = cmp.Or(address, buyer.Mail)
+// correctLinked returns the corrected buyers of the orders that are linked to o, as far as they have its address.
+func (c *Call) correctLinked(o *report.Order, correction person.Person) (all []command.LinkedPerson, _ error) {
+	for _, link := range o.Links {
+		if link.Relation == holdfast.PendingChange {
+			continue
+		}
+		date := holdfast.EventRef{ID: link.Event, Shard: c.Event.Shard}
+		buyer, found, err := c.Vault.Lookup(c, person.StoreOf(c.DataClient), date, link.Order.Hold())
+		if err != nil {
+			return nil, err
+		}
+		if buyer.Mail != o.Person.Mail || corrected(buyer, correction) == buyer || !found && o.Person != (person.Person{}) {
+			continue
+		}
+		blob, err := c.Vault.Encrypt(c, link.Event, link.Order.Hold(), corrected(buyer, correction))
+		if errors.Is(err, holdfast.ErrErased) {
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+		all = append(all, command.LinkedPerson{Order: link.Order, Ciphertext: blob})
+	}
+	return all, nil
+}
+
+func (c *Call) correctBuyer(o *report.Order, correction person.Person) error {
+	buyer := corrected(o.Person, correction)
 	// The MailOrder command reissues the tickets and increments the order's ticket version if it is passed a new hash
 	// of the email address. That must happen only if the address has really changed. The hash stored in the order
 	// cannot show this: it may be missing, or computed with a key that has since been removed.
@@ -110,17 +114,75 @@ func (c *Call) correctBuyer(o *report.Order, name string, address email.Address)
 		mailHash = holdfast.MailHash{}
 	}
 	switch {
-	case buyer.Mail.IsZero() && name == "":
+	case buyer.Mail.IsZero() && correction == person.Person{}:
 		return invalidOrder("mail", "the order has no address; nothing was sent")
 	case buyer != o.Person:
 		blob, err := c.Vault.Encrypt(c, c.Event.ID, o.ID.Hold(), buyer)
 		if err != nil {
 			return err
 		}
-		return c.send(&command.CorrectPerson{Order: o.ID, Ciphertext: blob, Mail: !buyer.Mail.IsZero(), MailHash: mailHash})
+		linked, err := c.correctLinked(o, correction)
+		if err != nil {
+			return err
+		}
+		return c.send(&command.CorrectPerson{Order: o.ID, Ciphertext: blob, Mail: !buyer.Mail.IsZero(), MailHash: mailHash,
+			Linked: linked})
 	case buyer.Mail.IsZero():
 		return nil
 	}
 	// Skip a needless write. Each write creates a new encryption key, and the number of keys per order is limited.
 	return c.send(&command.MailOrder{Order: o.ID, MailHash: mailHash})
+}
+
+// eraseTimeout is how long an erasure waits for a node that is down.
+const eraseTimeout = 5 * time.Second
+
+// eraseBuyer erases the named order last, so that a retry still finds the address in it.
+func eraseBuyer(c *Call, in *organizer.OrderRef) (out organizer.Erasure, _ error) {
+	o, err := c.Order(in.Order)
+	if err != nil {
+		return out, err
+	}
+	if c.Vault == nil {
+		return out, errNoVault
+	}
+	var found person.Records
+	if !o.Person.Mail.IsZero() {
+		if found, err = c.Vault.FindEverywhere(c, c.DataClient, o.Person.Mail, c.Event.Spec.Organization); err != nil {
+			return out, err
+		}
+	}
+	found.AddOrder(&o.Order)
+	out = organizer.Erasure{Events: len(found.Events()), Complete: true}
+	named := person.Record{Event: c.Event.ID, Hold: o.ID.Hold()}
+	others := slices.DeleteFunc(found, func(r person.Record) bool { return r == named })
+	for _, records := range []person.Records{others, {named}} {
+		isComplete, err := c.erase(records)
+		if err != nil {
+			return out, err
+		}
+		out.Records += len(records)
+		out.Complete = out.Complete && isComplete
+	}
+	return out, nil
+}
+
+// erase destroys the keys of some records, and then their ciphertexts. It reports whether all nodes have confirmed.
+func (c *Call) erase(records person.Records) (isComplete bool, _ error) {
+	isComplete = true
+	for some := range slices.Chunk(records, person.ErasuresPerCallMax) {
+		ctx, cancel := context.WithTimeout(c, eraseTimeout)
+		erasure, err := person.StoreOf(c.DataClient).ErasePersons(ctx, some.Holds())
+		cancel()
+		if err = cmp.Or(err, erasure.CheckMajority()); err != nil {
+			return false, err
+		}
+		isComplete = isComplete && erasure.Complete()
+	}
+	for _, r := range records {
+		if err := person.StoreOf(c.Client).ErasePerson(c, holdfast.EventRef{ID: r.Event}, r.Hold); err != nil {
+			return false, err
+		}
+	}
+	return isComplete, nil
 }

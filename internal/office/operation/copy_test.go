@@ -59,8 +59,8 @@ func TestACopyOfAnOffloadedEventHasItsHallAndNothingOfItsSale(t *testing.T) {
 	do(s, organizer.Sell, organizer.SellRequest{EventAction: action, Selection: organizer.Selection{Best: 2}, By: "cash"})
 	do(s, organizer.CancelEvent, organizer.Cancellation{EventAction: action, Confirm: true})
 	order := do(s, organizer.ListOrders, organizer.OrderListRequest{EventRef: gala}).Items[0]
-	do(s, organizer.Refund, organizer.RefundRequest{OrderAction: organizer.OrderAction{Event: "gala", Order: order.Code},
-		Owed: true, ManualReference: "till"})
+	do(s, organizer.PayOutRefund, organizer.RefundPayout{OrderAction: organizer.OrderAction{Event: "gala", Order: order.Code},
+		Refund: "1", Reference: "till"})
 	s.must(admin.Of(s.client).OffloadEvent(t.Context(), client.Named("gala")))
 	do(s, organizer.UpdateDefaults, theatreDefaults)
 

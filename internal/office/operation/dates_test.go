@@ -38,7 +38,7 @@ func TestRefusalsAndChecksOfAShowSayWhatToDo(t *testing.T) {
 			Selection:   organizer.Selection{Best: 1},
 			By:          "invoice",
 		})
-	move := stepOf(organizer.MoveTickets, organizer.MoveRequest{
+	move := stepOf(organizer.ChangeDate, organizer.DateChange{
 		OrderAction: organizer.OrderAction{Event: "may", Order: unpaid.Code},
 		Date:        "june",
 	})
@@ -61,7 +61,7 @@ func TestReadsThatSpanDatesAreTheSameWhenThoseAreOffloaded(t *testing.T) {
 		_, err = s.client.Sell(s.Context(), client.SellRequest{Event: client.Named("may"), Hold: held.ID,
 			SaleKind: holdfast.SoldByCard, Amount: held.Total()})
 		s.must(err)
-		moved := do(s, organizer.MoveTickets, organizer.MoveRequest{
+		moved := do(s, organizer.ChangeDate, organizer.DateChange{
 			OrderAction: organizer.OrderAction{Event: "may", Order: held.ID.Order().String()},
 			Date:        "june",
 		})
@@ -120,7 +120,7 @@ func TestARepeatedMoveAnswersWithItsOwnOrder(t *testing.T) {
 		Name:        "Ada",
 	})
 	move := func(key string, tickets ...string) string {
-		return do(s, organizer.MoveTickets, organizer.MoveRequest{
+		return do(s, organizer.ChangeDate, organizer.DateChange{
 			OrderAction: organizer.OrderAction{Event: "may", Order: sold.Code, IdempotencyKey: key},
 			Date:        "june",
 			Tickets:     tickets,
@@ -141,7 +141,7 @@ func TestACancelledDateCountsTheRefundOfATicketThatMovedThere(t *testing.T) {
 		By:          "cash",
 	}).Code}
 	do(s, organizer.Refund, organizer.RefundRequest{OrderAction: order, Tickets: []string{"1"}})
-	moved := do(s, organizer.MoveTickets, organizer.MoveRequest{OrderAction: order, Date: "june", Tickets: []string{"2"}})
+	moved := do(s, organizer.ChangeDate, organizer.DateChange{OrderAction: order, Date: "june", Tickets: []string{"2"}})
 	do(s, organizer.Refund, organizer.RefundRequest{OrderAction: organizer.OrderAction{Event: "june", Order: moved.Code}, All: true})
 	do(s, organizer.CancelEvent, organizer.Cancellation{EventAction: organizer.EventAction{Event: "june"}, Confirm: true})
 	if got := do(s, organizer.GetProgress, organizer.EventRef{Event: "june"}).RefundedMinor; got != 20_00 {

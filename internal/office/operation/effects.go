@@ -75,9 +75,9 @@ func markRefunded(c *Call, in *organizer.ManualRefundRequest) error {
 		return apierror.Invalid("reference", "give the reference of the transfer, at most %d bytes; nothing was changed",
 			command.ReferenceBytesMax)
 	}
-	way, err := holdfast.ParsePaymentWay(in.By)
+	method, err := holdfast.ParseManualMethod(in.By)
 	if err != nil {
 		return err
 	}
-	return c.send(&command.MarkRefunded{Effect: effect, Reference: reference, Way: way})
+	return c.send(&command.MarkRefunded{Effect: effect, Reference: reference, Method: method})
 }

@@ -36,6 +36,10 @@ func init() {
 		if advice := c.rehearsalAdvice(); advice != "" {
 			out.Checks = append(out.Checks, organizer.Check{Check: "rehearsal", Advice: advice})
 		}
+		if c.Event.AccountDisconnected {
+			out.Checks = append(out.Checks, organizer.Check{Check: "payment account",
+				Problem: "the payment account is disconnected, so buyers cannot pay and no refund can be sent: connect it again"})
+		}
 		doubt, err := c.accountDoubt(&c.Event.Spec)
 		if doubt != "" {
 			out.Checks = append(out.Checks, organizer.Check{Check: "former owner", Problem: doubt})

@@ -141,6 +141,7 @@ var dearRows = map[*organizer.Row]budget.Kind{
 	organizer.DeleteEvent.Row:   budget.File,
 	pagedata.File.Row:           budget.File,
 
+	organizer.GetStatement.Row:             budget.Search,
 	organizer.PreviewPostponement.Row:      budget.Search,
 	organizer.PreviewVenueChange.Row:       budget.Search,
 	organizer.PreviewCancellation.Row:      budget.Search,

@@ -305,9 +305,10 @@ func (r *doorRun) changeAnOrder(change string) {
 	case "return":
 		r.try(r.event, &command.ReturnTicket{Order: o.ID, Ticket: t.Number, Version: t.Version})
 	case "exchange":
-		hold := &command.StaffHold{Selections: []command.SeatSelection{r.randomTickets(1)}}
+		hold := &command.StaffHold{Selections: []command.SeatSelection{r.randomTickets(1)},
+			Change: command.OrderChange{Order: o.ID, Tickets: []holdfast.TicketNumber{t.Number}}}
 		if to := r.try(r.otherDate, hold).Hold; !to.IsZero() {
-			r.try(r.event, &command.MoveTickets{Order: o.ID, To: to, Tickets: []holdfast.TicketNumber{t.Number}})
+			r.try(r.otherDate, &command.ChangeOrder{Order: o.ID, Hold: to, Waive: true})
 		}
 	case "dispute":
 		if o.Payment != "" {

@@ -23,12 +23,18 @@ func handleChange[In organizer.KeyedRequest, Out any](op organizer.Operation[In,
 		if err := c.once(op.Row, *in, func() error { return change(c, in) }); err != nil {
 			return out, err
 		}
-		if out, err = show(c, in); err != nil { // its kind would claim that nothing was changed
-			return out, &holdfast.Error{Kind: holdfast.Unknown, Op: op.Command, Err: err,
-				Message: "the change is recorded, but its result cannot be read"}
-		}
-		return out, nil
+		out, err = show(c, in)
+		return out, recordedButUnread(op.Row, err)
 	})
+}
+
+// recordedButUnread wraps the error, if any, of a read after a change. Its own kind would claim that nothing was changed.
+func recordedButUnread(row *organizer.Row, err error) error {
+	if err == nil {
+		return nil
+	}
+	return &holdfast.Error{Kind: holdfast.Unknown, Op: row.Command, Err: err,
+		Message: "the change is recorded, but its result cannot be read"}
 }
 
 // key sets an idempotency key apart from the same key of other callers. An empty key stays empty.

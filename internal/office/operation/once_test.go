@@ -271,7 +271,7 @@ func TestInterruptedChangesOfAnOrderHappenOnce(t *testing.T) {
 		}).Code}
 	}
 	order := sell("Stalls/A/1", "Stalls/A/2")
-	s.interrupt(stepOf(organizer.MarkInvoicePaid, organizer.InvoicePayment{OrderAction: order}))
+	s.interrupt(stepOf(organizer.RecordPayment, organizer.InvoicePayment{OrderAction: order}))
 	s.interrupt(stepOf(organizer.CancelInvoice, organizer.InvoiceCancellation{OrderAction: sell("Stalls/B/1")}))
 	s.interrupt(stepOf(organizer.MailOrder, order))
 	s.interrupt(stepOf(organizer.MailHolders, holderMail("gala", "Rain")),
@@ -315,7 +315,7 @@ func TestInterruptedChangesOfAnOrderHappenOnce(t *testing.T) {
 }
 
 // withoutKey has the operations that use POST and take no idempotency key, although they change something.
-var withoutKey = []*organizer.Row{organizer.CreateEvent.Row, organizer.PutCodes.Row, organizer.RevokeCodes.Row,
+var withoutKey = []*organizer.Row{organizer.EraseBuyer.Row, organizer.CreateEvent.Row, organizer.PutCodes.Row, organizer.RevokeCodes.Row,
 	organizer.CreateAPIKey.Row, organizer.UndoScan.Row, organizer.CreateWebhook.Row,
 	organizer.CopyShow.Row, organizer.RepeatDate.Row,
 	organizer.StopRehearsal.Row,         // see TestARehearsalStartsAndStopsOnce
@@ -341,6 +341,14 @@ func TestChangesWithoutAKeyCanBeRepeated(t *testing.T) {
 	s.twice(stepOf(organizer.CopyShow, organizer.ShowCopy{EventRef: gala, Name: "ball", Starts: []string{"2092-01-04 20:00"}}))
 	s.twice(stepOf(organizer.RepeatDate, organizer.Repetition{EventRef: organizer.EventRef{Event: "ball"}, Weeks: 2}))
 	s.twice(stepOf(organizer.DeleteEvent, gala))
+	do(s, organizer.CreateEvent, fileOf("revue"))
+	do(s, organizer.OpenSale, organizer.EventAction{Event: "revue"})
+	sold := do(s, organizer.Sell, organizer.SellRequest{EventAction: organizer.EventAction{Event: "revue"},
+		Selection: organizer.Selection{Best: 1}, By: "cash", Name: "Ada", Mail: "ada@example.org"})
+	for range 2 {
+		order := organizer.OrderRef{Event: "revue", Order: sold.Order}
+		s.equal("the erasure", []any{do(s, organizer.EraseBuyer, order).Records, do(s, organizer.GetOrder, order).Name}, "[1 ]")
+	}
 	sam := holdfast.User{Organization: "acme", Mail: "sam@example.org", Role: holdfast.RoleViewer}
 	s.must(conn.Of(s.client).SubmitToDirectory(s.Context(), &command.PutUser{User: sam}))
 	s.twice(stepOf(organizer.PutUser, organizer.UserRequest{Mail: "sam@example.org", Role: holdfast.RoleSupport}))

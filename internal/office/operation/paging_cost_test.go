@@ -22,6 +22,7 @@ import (
 
 func TestEveryListHasPagesOrFitsOnOne(t *testing.T) {
 	itemsMax := map[reflect.Type]int{
+		reflect.TypeFor[organizer.AttentionList]():      query.AttentionEventsMax,
 		reflect.TypeFor[organizer.DateList]():           eventspec.DatesMax,
 		reflect.TypeFor[organizer.DeliveryList]():       organization.DeliveriesMax,
 		reflect.TypeFor[organizer.History]():            holdfast.HistoryMax,

@@ -6,7 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/document/orderjson"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -21,28 +21,12 @@ func init() {
 		if err != nil {
 			return err
 		}
-		if err := c.checkOwed(in); err != nil {
-			return err
-		}
 		err = explainUsed(c.send(refund))
 		if refund.ExpectedMinor != 0 {
 			return explainUnexpected(err, "the order has changed since the preview: look at it again")
 		}
 		return err
 	}, showOrder)
-}
-
-// checkOwed refuses to record a payout for a refund that has failed at the provider. The shard would accept it and record
-// nothing, because it takes it for a repeat.
-func (c *Call) checkOwed(in *organizer.RefundRequest) error {
-	if !in.Owed {
-		return nil
-	}
-	o, err := c.Order(in.Order)
-	if err == nil && len(o.FailedRefunds) > 0 {
-		return apierror.Invalid("owed", "this order's refund has failed: record that one as returned by hand; nothing was recorded")
-	}
-	return err
 }
 
 // explainUnexpected gives a reason to the refusal of a command whose expected amount is no longer right.
@@ -75,13 +59,13 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (*command.Refund, error) {
 	}
 	cmd := &command.Refund{Order: o.ID, Reason: holdfast.RefundBuyer, ManualReference: in.ManualReference,
 		EvenIfUsed: in.EvenIfUsed}
-	if cmd.Way, err = holdfast.ParsePaymentWay(in.By); err != nil {
+	if cmd.Method, err = holdfast.ParseManualMethod(in.By); err != nil {
 		return nil, err
 	}
 	if in.ExpectedMinor != nil {
 		cmd.ExpectedMinor = *in.ExpectedMinor
 	}
-	if cmd.ExpectedPaidOut, err = holdfast.ParsePaymentWay(in.ExpectedPaidOut); err != nil {
+	if cmd.ExpectedMethod, err = holdfast.ParseManualMethod(in.ExpectedMethod); err != nil {
 		return nil, apierror.Invalid("expected_paid_out", "it is cash, card or transfer")
 	}
 	cmd.NoTickets = !in.All && !named
@@ -95,11 +79,6 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (*command.Refund, error) {
 	switch {
 	case in.Reason != "" && in.Reason != cmd.Reason.String():
 		err = apierror.Invalid("reason", "it is buyer or organizer, not %q", in.Reason)
-	case in.Owed && !cmd.PaysOutOwed():
-		err = apierror.Invalid("owed",
-			"it needs a way or a reference, and takes neither tickets nor an amount; nothing was recorded")
-	case !in.Owed && cmd.PaysOutOwed():
-		err = apierror.Invalid("tickets", "say what the reference is for: tickets, an amount or what is owed")
 	case in.All && named, len(in.Seats) > 0 && len(in.Tickets) > 0:
 		err = apierror.Invalid("tickets", "give only one of all, tickets and seats; nothing was refunded")
 	case len(in.Tickets) > 0:
@@ -136,27 +115,15 @@ func previewRefund(c *Call, in *organizer.RefundRequest) (out organizer.RefundPr
 		return out, &holdfast.Refusal{Op: "refund", Outcome: p.Refused}
 	}
 	out = organizer.RefundPreview{Amount: holdfast.Money{AmountMinor: p.Entry.AmountMinor, Currency: p.Currency},
-		KeptMinor: p.KeptMinor, Tickets: []string{}, Parts: []organizer.RefundPart{}}
-	if p.PaidOut != 0 {
-		out.PaidOut = p.PaidOut.String()
-	}
+		KeptMinor: p.KeptMinor, Tickets: []string{}, Parts: []organizer.RefundPart{}, Payouts: payouts(p.Payouts)}
 	for _, part := range p.Entry.Parts {
 		shown := organizer.RefundPart{Kind: part.Kind.String(), AmountMinor: -part.Amounts.Total()}
-		index := int(part.Ticket) - 1
-		if o.PaidBy != nil { // the entry is the payer's, and has the numbers of its tickets
-			index = slices.Index(o.PaidBy.Tickets, part.Ticket)
-		}
-		if index >= 0 {
-			shown.Seat = c.Event.Layout.Label(o.Tickets[index].Seat)
+		if part.Ticket != 0 {
+			shown.Seat = c.Event.Layout.Label(o.Tickets[part.Ticket-1].Seat)
 		}
 		out.Parts = append(out.Parts, shown)
 	}
-	names := func(numbers []holdfast.TicketNumber) (all []string) {
-		for _, number := range numbers {
-			all = append(all, ordersummary.TicketName(o.Code, number))
-		}
-		return all
-	}
+	names := func(numbers []holdfast.TicketNumber) []string { return orderjson.TicketNames(o.Code, numbers) }
 	out.Tickets = append(out.Tickets, names(p.Tickets)...)
 	out.Used = names(p.Used)
 	out.Inside = names(p.Inside)

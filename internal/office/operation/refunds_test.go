@@ -22,8 +22,6 @@ func TestARefundIsOfAllOfTicketsOrOfAnAmount(t *testing.T) {
 		{organizer.RefundRequest{Seats: []string{"Stalls/A/1"}, Tickets: []string{"1"}}, "tickets"},
 		{organizer.RefundRequest{AmountMinor: new(int64(0))}, "amount_minor"},
 		{organizer.RefundRequest{All: true, AmountMinor: new(int64(-1))}, "amount_minor"},
-		{organizer.RefundRequest{Owed: true}, "owed"},
-		{organizer.RefundRequest{Owed: true, All: true, ManualReference: "cash"}, "owed"},
 	} {
 		c.in.OrderAction = organizer.OrderAction{Event: "gala", Order: orders[0].String()}
 		_, errPreview := organizer.PreviewRefund.Call(t.Context(), operator, c.in)

@@ -21,18 +21,28 @@ func getReport(c *Call, in *organizer.ReportRequest) (file organizer.File, err e
 		return file, ErrRole
 	case sheet.ContentTypes[format] == "":
 		return file, apierror.Invalid("format", "use csv, xlsx or json")
-	case in.Dates != "" && in.Dates != "all":
-		return file, apierror.Invalid("dates", "give all, or leave it out")
+	}
+	isShow, err := c.asksForShow(in.Dates)
+	if err != nil {
+		return file, err
 	}
 	if err := c.beginExport(); err != nil {
 		return file, err
 	}
 	open := report.Open
 	name := c.Event.Name
-	if in.Dates != "" || c.namesShow && name != c.Event.Spec.ShowName() {
+	if isShow {
 		open = report.OpenShow
 		name = name + "-all-dates"
 	}
 	table, err := open(c, c.DataClient, c.Vault, c.Event, in.Report)
 	return TableFile(name+"-"+in.Report, format, table), err
+}
+
+// asksForShow reports whether a request with this value of the field dates is about all dates of the call's show.
+func (c *Call) asksForShow(dates string) (bool, error) {
+	if dates != "" && dates != "all" {
+		return false, apierror.Invalid("dates", "give all, or leave it out")
+	}
+	return dates != "" || c.namesShow && c.Event.Name != c.Event.Spec.ShowName(), nil
 }

@@ -19,7 +19,7 @@ func (c *Call) seatsNamed(o *holdfast.Order, field string, names []string) ([]ho
 	var untyped []holdfast.Ticket // chosen by a name without a price type
 	seats, err := c.findSeats(field, names, func(unit holdfast.SeatIndex, priceType string) bool {
 		i := slices.IndexFunc(o.Tickets, func(t holdfast.Ticket) bool {
-			return t.Seat == unit && !t.Refunded && t.Status != holdfast.TicketMoved
+			return t.Seat == unit && !t.Refunded && t.Status != holdfast.TicketExchanged
 		})
 		if i >= 0 && priceType == "" {
 			untyped = append(untyped, o.Tickets[i])
@@ -50,9 +50,9 @@ func seatsOfTickets(o *holdfast.Order, names []string) (seats []holdfast.SeatInd
 		switch {
 		case err != nil:
 			return nil, err
-		case t.Status == holdfast.TicketMoved:
+		case t.Status == holdfast.TicketExchanged:
 			return nil, invalidOrder("ticket",
-				"ticket %s has moved to another date: use its new order; nothing was changed", name)
+				"ticket %s was exchanged: use its new order; nothing was changed", name)
 		case t.Refunded, t.SeatReturned && t.Status != holdfast.TicketReturned:
 			return nil, invalidOrder("ticket", "ticket %s is already refunded; nothing was changed", name)
 		}

@@ -349,7 +349,8 @@ func (q *parsedQuery) likenessOf(spec *eventspec.Spec, o *report.Order) likeness
 		slices.ContainsFunc(o.Seats, func(s holdfast.SeatIndex) bool { return slices.Contains(q.seats, s) }),
 		slices.ContainsFunc(o.Seats, q.seat.matches),
 		slices.ContainsFunc(o.Entries, func(e holdfast.LedgerEntry) bool { return strings.EqualFold(e.Receipt, q.text) }),
-		slices.ContainsFunc(o.ManualRefunds, func(r holdfast.ManualRefund) bool { return r.Reference == q.text }):
+		slices.ContainsFunc(o.Payments, func(p holdfast.OrderPayment) bool { return p.Reference == q.text }),
+		slices.ContainsFunc(o.Refunds, func(r holdfast.Refund) bool { return r.Reference == q.text }):
 		return same
 	}
 	best := likenessOf(q.words, &o.Person)
@@ -367,7 +368,7 @@ func equalNonZero[T ~[16]byte](a, b T) bool { return a == b && a != T{} }
 
 // IsInState reports whether an order is in one of organizer.OrderStates. An empty state matches all orders.
 func IsInState(o *report.Order, state string) bool {
-	return state == "" || state == o.State.String() || state == o.DisplayState()
+	return state == "" || state == o.State.String() || state == o.Status.String()
 }
 
 // InState filters orders by state. An empty state matches all orders.

@@ -86,9 +86,6 @@ func (o *Order) HolderOf(t holdfast.Ticket) person.Person {
 	return o.Holders[t.Holder]
 }
 
-// DisplayState returns the order's state as pages and reports show it: see ordersummary.Status.
-func (o *Order) DisplayState() string { return ordersummary.Status(&o.Order) }
-
 var (
 	buyerColumns  = []string{"order", "code", "sold_at", "name", "mail"}
 	amountColumns = []string{"phase", "sold_by", "payment", "currency", "price", "discount", "fees", "tax",
@@ -105,14 +102,14 @@ func (o *Order) row(e *view.Event, sold, left holdfast.Amounts, middle ...any) [
 	}
 	row := append(make([]any, 0, 32), o.ID.String(), o.Code.String(), timezone.In(ms, e.Spec.TimeZone.Name),
 		o.Person.Name, o.Person.Mail.String())
-	row = append(append(row, middle...), phase, o.SaleKind.String(), o.Payment, string(e.Spec.Currency))
+	row = append(append(row, middle...), phase, o.SoldAs().String(), o.Payment, string(e.Spec.Currency))
 	return appendMoney(row, e, sold.PriceMinor, sold.DiscountMinor, sold.FeesMinor, sold.TaxMinor,
 		sold.TaxIncludedMinor, sold.Total(), left.Total(), left.FeesMinor, left.Tax())
 }
 
 // booked returns the sum of what the order's ledger has booked for one ticket, or for another kind of part.
 func (o *Order) booked(kind holdfast.LedgerPartKind, ticket holdfast.TicketNumber) (sum holdfast.Amounts) {
-	for _, entry := range view.RevenueEntries(&o.Order) {
+	for _, entry := range o.Entries {
 		for _, part := range entry.Parts {
 			if part.Kind == kind && part.Ticket == ticket {
 				sum = sum.Plus(part.Amounts)
@@ -120,20 +117,6 @@ func (o *Order) booked(kind holdfast.LedgerPartKind, ticket holdfast.TicketNumbe
 		}
 	}
 	return sum
-}
-
-// unrecordedRefunds returns what the ledger has refunded of an order that was not paid through the provider, without a
-// record of how the money goes back: the organizer lowers the invoice, or returns it outside the shop.
-func (o *Order) unrecordedRefunds() (minor int64) {
-	if o.SaleKind == holdfast.SoldByPayment {
-		return 0
-	}
-	for _, entry := range o.Entries {
-		if entry.Kind == holdfast.LedgerRefund {
-			minor += entry.AmountMinor
-		}
-	}
-	return minor - o.Ledger.Refunded - o.Ledger.Owed
 }
 
 func appendMoney(row []any, e *view.Event, amounts ...int64) []any {
@@ -225,8 +208,8 @@ func appendDays(cells []any, t holdfast.Ticket, days int) []any {
 	return cells
 }
 
-var partsWithoutTicket = []holdfast.LedgerPartKind{holdfast.PartOrderFee, holdfast.PartKeptFees, holdfast.PartCredit,
-	holdfast.PartRounding}
+var partsWithoutTicket = []holdfast.LedgerPartKind{holdfast.PartOrderFee, holdfast.PartKeptFees, holdfast.PartKeptPrice,
+	holdfast.PartCredit, holdfast.PartChargeback, holdfast.PartRounding}
 
 var holderColumns = []string{"holder", "holder_name", "holder_mail"}
 
@@ -267,14 +250,14 @@ func (o *Order) appendAnswers(row []any, e *view.Event, seats []holdfast.SeatInd
 // OrderTable has one row for each order. docs/organizers/reports.md explains the columns.
 func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	columns := slices.Concat(buyerColumns, []string{"state", "tickets", "seats", "tiers"}, amountColumns,
-		[]string{"captured", "refunded", "refunded_by_hand", "refund_pending", "refund_failed", "charged_back",
-			"refunded_unrecorded", "invoice_due", "cashier"},
+		[]string{"paid", "credit", "invoice_due", "exchanged", "refunded", "refund_pending", "refund_due", "refund_failed",
+			"charged_back", "captured", "refunded_manually", "cashier"},
 		answerColumns(e))
 	return sheet.Table{Name: "Orders", Columns: columns, Rows: rowsOf(e, orders, func(o *Order) [][]any {
 		var tiers []string
 		var seats []holdfast.SeatIndex
 		for _, t := range o.Tickets {
-			if t.Refunded || t.Status == holdfast.TicketReturned || t.Status == holdfast.TicketMoved {
+			if t.Refunded || t.Status == holdfast.TicketReturned || t.Status == holdfast.TicketExchanged {
 				continue
 			}
 			seats = append(seats, t.Seat)
@@ -283,20 +266,20 @@ func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 			}
 		}
 		var left holdfast.Amounts
-		for _, entry := range view.RevenueEntries(&o.Order) {
+		for _, entry := range o.Entries {
 			left = left.Plus(entry.Amounts())
 		}
-		var byHand, failed int64
-		for _, r := range o.ManualRefunds {
-			byHand += r.AmountMinor
+		var manual int64
+		for _, r := range o.RefundsIn(holdfast.RefundIsPaid) {
+			if r.Method.IsManual() {
+				manual += r.AmountMinor
+			}
 		}
-		for _, r := range o.FailedRefunds {
-			failed += r.AmountMinor
-		}
-		row := o.row(e, o.Amounts, left, o.DisplayState(), len(e.Layout.Tickets(seats)), e.Layout.Labels(seats),
+		row := o.row(e, o.Amounts, left, o.Status.String(), len(e.Layout.Tickets(seats)), e.Layout.Labels(seats),
 			strings.Join(tiers, "; "))
-		row = appendMoney(row, e, o.Ledger.Captured, o.Ledger.Refunded-byHand, byHand, o.Ledger.Owed-failed, failed,
-			o.Ledger.ChargedBack, o.unrecordedRefunds(), o.InvoiceDueMinor())
+		b := o.Balance
+		row = appendMoney(row, e, b.PaidMinor, b.CreditMinor, b.DueMinor, b.ExchangedMinor, b.RefundedMinor,
+			b.RefundPendingMinor, b.RefundDueMinor, b.RefundFailedMinor, b.ChargedBackMinor, o.Ledger.Captured, manual)
 		row = append(row, apikey.AuthorLabel(o.Cashier))
 		return [][]any{o.appendAnswers(row, e, seats)}
 	})}

@@ -50,6 +50,9 @@ const (
 // Status returns a short label for the state of an event's sale.
 func Status(e *view.Event) string { return statusAt(e, time.Now().UnixMilli()) }
 
+// NoAccount is the Status of an event that is on sale, although its payment account is disconnected.
+const NoAccount = "no payment account"
+
 func statusAt(e *view.Event, nowMs int64) string {
 	phase := e.Spec.PhaseAt(nowMs)
 	switch {
@@ -63,6 +66,8 @@ func statusAt(e *view.Event, nowMs int64) string {
 		return Paused
 	case e.Total.Sold > 0 && e.Total.Free+e.Total.Held+e.Total.Paying == 0:
 		return SoldOut
+	case e.Sale == holdfast.SaleOpen && e.AccountDisconnected:
+		return NoAccount
 	case e.Sale == holdfast.SaleOpen && phase < len(e.Spec.Phases) && e.Spec.Phases[phase].IsBallot():
 		return InBallot
 	case e.Sale == holdfast.SaleOpen:
@@ -174,7 +179,13 @@ func alerts(s *view.Sales) []organizer.Alert {
 				"the operator has compared the payments with the provider's and resumed sales.",
 		})
 	}
-	if rules.Enabled() && s.Event.Sale == holdfast.SaleOpen && !connected {
+	if s.Event.AccountDisconnected {
+		all = append(all, organizer.Alert{
+			Title: "The payment account is disconnected",
+			Text: "Buyers cannot pay, and no refund can be sent. Connect the account again under Payments, or pay " +
+				"refunds out yourself.",
+		})
+	} else if rules.Enabled() && s.Event.Sale == holdfast.SaleOpen && !connected {
 		all = append(all, organizer.Alert{
 			Title: "Payments are not connected",
 			Text: "The site has not been connected to this event's payment account lately. " +

@@ -212,8 +212,8 @@ func TestRowOfARefundedInvoiceAddsUp(t *testing.T) {
 	} {
 		must(conn.Of(s.client).Submit(t.Context(), s.event, refund))
 	}
-	s.shows("orders", `total|revenue|refunded|refunded_by_hand|refund_pending|refunded_unrecorded
-198.00|72.00|0.00|66.00|0.00|60.00`)
+	s.shows("orders", `total|revenue|refunded|refunded_manually|refund_pending|refund_due
+198.00|72.00|66.00|66.00|0.00|60.00`)
 }
 
 // Reading all orders must give a consistent result, although they arrive in pages: changes made during the read must

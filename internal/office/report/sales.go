@@ -108,6 +108,7 @@ func Adjustments(f *view.Figures) (all []Adjustment) {
 		{"sold by invoice or outside the shop", cash + card + f.OpenInvoicesMinor - b.OutsideMinor},
 		{"not captured yet", -b.CapturingMinor},
 		{"refunds not completed", b.PendingMinor},
+		{"went to other dates in exchanges", b.ExchangedMinor},
 		{"refunded by hand", b.ByHandMinor}, {"chargebacks after a refund", -b.OverdrawnMinor},
 	} {
 		if a.Minor != 0 {

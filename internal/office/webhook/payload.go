@@ -2,24 +2,32 @@ package webhook
 
 import (
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/orderjson"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 // payloadVersion must be increased when a payload field is removed or changes its meaning, but not when one is added.
-const payloadVersion = 3
+const payloadVersion = 4
 
 // newPayload returns the body of a webhook. buyer is zero unless the endpoint gets personal data.
 func newPayload(id string, n ordersummary.Notification, s ordersummary.Summary,
 	buyer person.Person) organizer.WebhookMessage {
 	order, layout := s.Source()
 	change := organizer.OrderChange{
-		Order:       orderjson.Order(&order, buyer, nil, s.Spec, layout),
-		RefundMinor: n.Amount.AmountMinor,
+		Order:   orderjson.Order(&order, buyer, nil, s.Spec, layout),
+		Tickets: orderjson.TicketNames(s.Code, n.Tickets),
 	}
-	for _, number := range n.Tickets {
-		change.Tickets = append(change.Tickets, ordersummary.TicketName(s.Code, number))
+	switch n.Reason {
+	case holdfast.NotificationRefundGranted, holdfast.NotificationRefunded, holdfast.NotificationRefundFailed,
+		holdfast.NotificationRefundRetried:
+		change.RefundMinor = n.Amount.AmountMinor
+	case holdfast.NotificationInvoicePaid, holdfast.NotificationInvoicePartPaid:
+		change.PaidMinor = n.Amount.AmountMinor
+	}
+	if n.Refund != 0 {
+		change.Refund = holdfast.RefundID{Order: n.Order, Number: n.Refund}.String()
 	}
 	return organizer.WebhookMessage{Version: payloadVersion, ID: id, Type: "order." + n.Reason.String(), Data: change}
 }

@@ -191,7 +191,7 @@ func TestNotificationIsSigned(t *testing.T) {
 	}
 	var p organizerapi.WebhookMessage
 	must(t, json.Unmarshal(n.body, &p))
-	if p.Version != 3 || p.Type != "order.paid" || p.Data.Order.EventName != "concert" ||
+	if p.Version != 4 || p.Type != "order.paid" || p.Data.Order.EventName != "concert" ||
 		p.Data.Order.EventTitle != "Spring Concert" ||
 		p.Data.Order.Order != s.cause.Order.String() ||
 		p.Data.Order.Amount.Currency != "eur" ||

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
@@ -103,7 +104,10 @@ func (s *Store) Put(ctx context.Context, name, author string, in Settings) (none
 	a := organization.PaymentAccount{Organization: name, ID: id, Mode: provider.Mode(), PublishableKey: in.PublishableKey,
 		Methods: in.Methods, RequestsPerSecond: in.RequestsPerSecond, FromSettings: in.FromSettings}
 	keys := s.Vault.EncryptSecret(secretName(a), in.secrets())
-	return a, s.submit(ctx, &command.PutPaymentAccount{Account: a, Keys: keys, Author: author})
+	if err := s.submit(ctx, &command.PutPaymentAccount{Account: a, Keys: keys, Author: author}); err != nil {
+		return a, err
+	}
+	return a, s.tellShards(ctx, &command.SetAccount{Account: id, Connected: true})
 }
 
 // isSite reports whether the provider knows the site's own key under this id. A broken key stands in nobody's way.
@@ -135,10 +139,30 @@ func (s *Store) Has(ctx context.Context, name string, in Settings) (bool, error)
 	}), err
 }
 
-// Remove deletes an organization's account with its keys.
+// Remove deletes an organization's account with its keys. Its refunds then fail, until it is connected again.
 func (s *Store) Remove(ctx context.Context, name, author, id string) error {
-	return s.submit(ctx,
-		&command.PutPaymentAccount{Account: organization.PaymentAccount{Organization: name, ID: id}, Author: author})
+	// The shards come first, because only a stored account can be removed again.
+	err := s.tellShards(ctx, &command.SetAccount{Account: id})
+	if err == nil {
+		err = s.submit(ctx,
+			&command.PutPaymentAccount{Account: organization.PaymentAccount{Organization: name, ID: id}, Author: author})
+	}
+	if err != nil && !errors.Is(err, holdfast.Unknown) {
+		return errors.Join(err, s.tellShards(context.WithoutCancel(ctx), &command.SetAccount{Account: id, Connected: true}))
+	}
+	return err
+}
+
+// tellShards sends a command to every shard that has events, even if some fail.
+func (s *Store) tellShards(ctx context.Context, c *command.SetAccount) error {
+	shards, err := admin.Of(s.Client).Shards(ctx)
+	for _, shard := range shards {
+		if shard != holdfast.Directory {
+			_, failure := conn.Of(s.Client).SubmitToShard(ctx, shard, new(*c))
+			err = cmp.Or(err, failure)
+		}
+	}
+	return err
 }
 
 // Confirm records that an owner vouches for an account that someone else has connected.

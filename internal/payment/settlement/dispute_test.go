@@ -130,7 +130,7 @@ func TestThinEventReportsAFailedRefund(t *testing.T) {
 	inWorld(t, sandbox.Config{Endpoints: []sandbox.Endpoint{{Thin: true}}}, func(t *testing.T, w *world) {
 		b := w.buy(2, "pm_card_refundFail")
 		w.refundOne(b)
-		w.await("the order says that the refund failed", 2*time.Minute, func() bool { return len(w.order(b).FailedRefunds) > 0 })
+		w.await("the order says that the refund failed", 2*time.Minute, func() bool { return len(new(w.order(b)).RefundsIn(holdfast.RefundHasFailed)) > 0 })
 	})
 }
 

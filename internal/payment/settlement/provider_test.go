@@ -268,9 +268,9 @@ func TestRefundThatFailsLater(t *testing.T) {
 		w.refundOne(b)
 		w.await("the refund is recorded", 20*time.Second, func() bool { return w.order(b).Ledger.Refunded == 5150 })
 		w.await("the order says that the refund failed", time.Minute, func() bool {
-			return len(w.order(b).FailedRefunds) > 0
+			return len(new(w.order(b)).RefundsIn(holdfast.RefundHasFailed)) > 0
 		})
-		failed := w.order(b).FailedRefunds[0]
+		failed := new(w.order(b)).RefundsIn(holdfast.RefundHasFailed)[0]
 		o := w.order(b)
 		if o.Ledger.Refunded != 0 || o.Ledger.Owed != 5150 || failed.AmountMinor != 5150 ||
 			failed.Code != "lost_or_stolen_card" {
@@ -278,15 +278,15 @@ func TestRefundThatFailsLater(t *testing.T) {
 		}
 		// A later refund of the other ticket is still attempted, and the bank rejects it too.
 		w.must(w.refundAll(b, holdfast.RefundOrganizer))
-		w.await("the other refund failed", 2*time.Minute, func() bool { return len(w.order(b).FailedRefunds) == 2 })
-		for _, r := range w.order(b).FailedRefunds {
+		w.await("the other refund failed", 2*time.Minute, func() bool { return len(new(w.order(b)).RefundsIn(holdfast.RefundHasFailed)) == 2 })
+		for _, r := range new(w.order(b)).RefundsIn(holdfast.RefundHasFailed) {
 			w.must(conn.Of(w.client).Send(t.Context(), w.event, &command.MarkRefunded{Effect: r.Effect, Reference: "SEPA 7"}))
 		}
 		r, err := w.worker.Reconcile(t.Context(), w.event, reconcileOptions)
 		if o := w.order(
 			b); err != nil || len(r.Differences) != 0 || r.ManuallyRefundedMinor != 2*5150 || o.Ledger.Owed != 0 || o.Ledger.Refunded != 2*5150 ||
-			len(o.ManualRefunds) != 2 || o.ManualRefunds[0].Reference != "SEPA 7" ||
-			o.ManualRefunds[0].At.IsZero() {
+			len(o.Refunds) != 2 || o.Refunds[0].Reference != "SEPA 7" ||
+			o.Refunds[0].PaidAt.IsZero() {
 			t.Errorf("the reconciliation returned %+v, %v; the order is %+v", r, err, o)
 		}
 	})

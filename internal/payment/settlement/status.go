@@ -439,10 +439,7 @@ func (x *Executor) checkRefunds(ctx context.Context, attempt paymentAttempt, p p
 	} else if err != nil {
 		return err
 	}
-	shardRefundedMinor := order.Ledger.Refunded
-	for _, r := range order.ManualRefunds {
-		shardRefundedMinor -= r.AmountMinor
-	}
+	shardRefundedMinor := order.Ledger.Refunded - order.Ledger.ManuallyRefunded
 	if order.Payment != string(attempt.Ref) || refundedSinceRecorded(p, order.Ledger.Captured) >= shardRefundedMinor {
 		return nil
 	}

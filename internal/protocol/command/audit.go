@@ -17,7 +17,7 @@ import (
 //
 //	audit:"name"    shows it under another name
 //	audit:"-"       does not show it
-//	audit:"secret"  does not even store it; the field must be an array or a slice of bytes
+//	audit:"secret"  does not even store it: bytes become 0xFF, and a list of other things becomes empty
 
 // Audited reports whether a command belongs in the audit log, which records the changes made by organizers and
 // operators.
@@ -48,7 +48,11 @@ func WithoutSecrets(cmd []byte) []byte {
 		c, err := Decode(cmd)
 		invariant.Require(err == nil, "a command of the audit log is invalid: %v", err)
 		secret := reflect.ValueOf(c).Elem().FieldByIndex(field.Index)
-		copy(secret.Bytes(), bytes.Repeat([]byte{0xFF}, secret.Len()))
+		if field.Type.Elem().Kind() == reflect.Uint8 {
+			copy(secret.Bytes(), bytes.Repeat([]byte{0xFF}, secret.Len()))
+		} else {
+			secret.SetZero()
+		}
 		cmd = Encode(c)
 	}
 	return bytes.Clone(cmd)

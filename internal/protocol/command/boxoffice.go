@@ -2,6 +2,7 @@ package command
 
 import (
 	"cmp"
+	"math"
 	"reflect"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -22,19 +23,29 @@ type StaffHold struct {
 	// Tickets beyond its end get the event's first type.
 	Types       []holdfast.PriceTypeIndex `cbor:"4,keyasint,omitempty"`
 	SpecVersion uint32                    `cbor:"5,keyasint,omitzero"` // optional: see SpecVersionOf
+	// Change, if set, makes a new hold that of a change of an order, which ChangeOrder completes. It may then have only
+	// add-ons, and tickets without a type get that of the tickets which they replace.
+	Change OrderChange `cbor:"6,keyasint,omitzero"`
 }
 
 func (c *StaffHold) Validate() error {
-	if err := cmp.Or(inRange("selections", len(c.Selections), 1, SelectionsMax),
-		inRange("price_types", len(c.Types), 0, holdfast.UnitsPerHoldMax)); err != nil {
+	if !c.Hold.IsZero() && c.Change.IsSet() {
+		return malformed("hold", "a change of an order needs a new hold")
+	}
+	return cmp.Or(validSelections(c.Selections), inRange("price_types", len(c.Types), 0, holdfast.UnitsPerHoldMax),
+		c.Change.validate())
+}
+
+// validSelections accepts the selections that a Hold can have, except wishes.
+func validSelections(all []SeatSelection) error {
+	if err := inRange("selections", len(all), 1, SelectionsMax); err != nil {
 		return err
 	}
-	if WishIn(c.Selections) != nil {
-		return malformed("selections", "staff cannot select a wish")
+	if WishIn(all) != nil {
+		return malformed("selections", "this command cannot select a wish")
 	}
-	// Accept exactly the other selections that a Hold can have.
-	r := reader{b: appendSelections(nil, c.Selections)}
-	if selections, _ := r.selections(nil, nil, nil); r.err == nil && !reflect.DeepEqual(selections, c.Selections) {
+	r := reader{b: appendSelections(nil, all)}
+	if selections, _ := r.selections(nil, nil, nil); r.err == nil && !reflect.DeepEqual(selections, all) {
 		return malformed("selections", "a selection has a wrong count, or a field that its kind does not use")
 	}
 	return r.err
@@ -43,7 +54,7 @@ func (c *StaffHold) Validate() error {
 // CreatesHold reports whether a command makes a hold, which then has the command's id.
 func CreatesHold(c Command) bool {
 	switch c := c.(type) {
-	case *Hold:
+	case *Hold, *HoldChange:
 		return true
 	case *StaffHold:
 		return c.Hold.IsZero()
@@ -51,18 +62,34 @@ func CreatesHold(c Command) bool {
 	return false
 }
 
-// MarkInvoicePaid records that the money of an open invoice has arrived.
-type MarkInvoicePaid struct {
+// RecordPayment records that money for an open invoice has arrived.
+type RecordPayment struct {
 	Header `cbor:"-"`
-	Order  holdfast.OrderID    `cbor:"1,keyasint,omitzero"`
-	Way    holdfast.PaymentWay `cbor:"2,keyasint,omitzero" audit:"by"` // 0 means holdfast.ByTransfer
-	// ExpectedMinor, unless it is 0, is what has arrived. If another amount is due, the outcome is holdfast.AmountMismatch.
-	ExpectedMinor int64 `cbor:"3,keyasint,omitzero"`
+	Order  holdfast.OrderID       `cbor:"1,keyasint,omitzero"`
+	Method holdfast.PaymentMethod `cbor:"2,keyasint,omitzero" audit:"by"` // 0 means holdfast.ByTransfer
+	// AmountMinor is what has arrived; 0 means all that is due. If it is more, the outcome is holdfast.AmountMismatch.
+	AmountMinor int64  `cbor:"3,keyasint,omitzero"`
+	Reference   string `cbor:"4,keyasint,omitzero"` // at most ReferenceBytesMax
 }
 
-func (c *MarkInvoicePaid) Validate() error { return validWay(c.Way) }
+func (c *RecordPayment) Validate() error {
+	return cmp.Or(validMethod(c.Method), inRange("amount_minor", c.AmountMinor, 0, math.MaxInt64),
+		validText("reference", c.Reference, 0, ReferenceBytesMax))
+}
+
+// CorrectPayment reverses a payment that staff have taken, and records it again with another method. No seat changes.
+type CorrectPayment struct {
+	Header  `cbor:"-"`
+	Order   holdfast.OrderID `cbor:"1,keyasint,omitzero"`
+	Payment uint16           `cbor:"2,keyasint,omitzero"` // holdfast.OrderPayment.Number
+	// Method is 0 if the money never came. That is possible only for an invoice, which is then open again.
+	Method holdfast.PaymentMethod `cbor:"3,keyasint,omitzero" audit:"by"`
+}
+
+func (c *CorrectPayment) Validate() error { return validMethod(c.Method) }
 
 // CancelInvoice cancels an order whose invoice is open. Its tickets become invalid, and its seats go back on sale.
+// What was paid of it becomes a refund that is due.
 type CancelInvoice struct {
 	Header     `cbor:"-"`
 	Order      holdfast.OrderID `cbor:"1,keyasint,omitzero"`

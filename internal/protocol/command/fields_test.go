@@ -17,7 +17,7 @@ func TestTheGeneratorsSetEveryField(t *testing.T) {
 	set := map[reflect.Type][]bool{} // for each type: which fields a generator has set
 	missing := 0
 	// The tickets of a result are not sold yet, and its times are in UTC.
-	notEncoded := []string{"Ticket.Inside", "Ticket.Door", "Ticket.ScannedAt", "Ticket.Holder",
+	notEncoded := []string{"Ticket.Actions", "Ticket.Inside", "Ticket.Door", "Ticket.ScannedAt", "Ticket.Holder",
 		"Ticket.PassedOnVersion", "Ticket.Days", "Ticket.DaysEntered", "Time.loc"}
 	var note func(reflect.Value)
 	note = func(v reflect.Value) {

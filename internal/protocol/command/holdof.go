@@ -8,12 +8,14 @@ type aboutHold interface {
 }
 
 func (c *StaffHold) hold() holdfast.HoldID              { return c.Hold }
-func (c *MarkInvoicePaid) hold() holdfast.HoldID        { return c.Order.Hold() }
+func (c *CorrectPayment) hold() holdfast.HoldID         { return c.Order.Hold() }
+func (c *RecordPayment) hold() holdfast.HoldID          { return c.Order.Hold() }
+func (c *MarkRefunded) hold() holdfast.HoldID           { return c.Order.Hold() }
 func (c *CancelInvoice) hold() holdfast.HoldID          { return c.Order.Hold() }
 func (c *Refund) hold() holdfast.HoldID                 { return c.Order.Hold() }
 func (c *MailOrder) hold() holdfast.HoldID              { return c.Order.Hold() }
 func (c *ReseatOrder) hold() holdfast.HoldID            { return c.Order.Hold() }
-func (c *MoveTickets) hold() holdfast.HoldID            { return c.Order.Hold() }
+func (c *ChangeOrder) hold() holdfast.HoldID            { return c.Order.Hold() }
 func (c *ReturnOrder) hold() holdfast.HoldID            { return c.Order.Hold() }
 func (c *CancelPayment) hold() holdfast.HoldID          { return c.Hold }
 func (c *AttachPayment) hold() holdfast.HoldID          { return c.Hold }

@@ -36,7 +36,8 @@ var table = [256]row{
 	81: define[CancelPayment]("cancel_payment", sellers, priority|preparatory|shopping),
 
 	85: define[StaffHold]("staff_hold", owners|role.BoxOffice|role.Support, keyed),
-	86: define[MarkInvoicePaid]("mark_invoice_paid", owners|role.BoxOffice, audited|keyed),
+	86: define[RecordPayment]("record_payment", owners|role.BoxOffice, audited|keyed),
+	88: define[CorrectPayment]("correct_payment", owners|role.BoxOffice, audited|keyed),
 	87: define[CancelInvoice]("cancel_invoice", owners|role.BoxOffice, audited|keyed),
 
 	16: define[PutEvent]("put_event", owners, long|audited),
@@ -82,12 +83,14 @@ var table = [256]row{
 	93: define[Subscribe]("subscribe", settlement, 0),
 	76: define[RetryEffect]("retry_effect", owners|role.Support, audited|keyed),
 	77: define[SetRestoreEpoch]("set_restore_epoch", role.Operator, audited),
-	83: define[MarkRefunded]("mark_refunded", owners|role.Support, audited|keyed),
+	83: define[MarkRefunded]("mark_refunded", owners|role.BoxOffice|role.Support, audited|keyed),
+	94: define[SetAccount]("set_account", settlement, 0),
 
 	73:  define[Refund]("refund", owners|role.BoxOffice|role.Support, priority|audited|keyed),
 	80:  define[MailOrder]("mail_order", sellers|role.Support, audited|keyed),
 	110: define[ReseatOrder]("reseat_order", owners|role.BoxOffice|role.Support, audited|keyed),
-	91:  define[MoveTickets]("move_tickets", owners|role.BoxOffice|role.Support, audited|keyed),
+	91:  define[ChangeOrder]("change_order", owners|role.BoxOffice|role.Support, audited|keyed),
+	89:  define[HoldChange]("hold_change", frontends, keyed|shopping),
 	111: define[ReturnOrder]("return_order", frontends, priority),
 
 	100: define[Scan]("scan", owners|role.BoxOffice|role.CheckIn, priority),
@@ -101,8 +104,8 @@ var table = [256]row{
 	109: define[WithdrawReturn]("withdraw_return", frontends, keyed),
 
 	78: define[PutPerson]("put_person", frontends, priority|preparatory),
-	92: define[CorrectPerson]("correct_person", owners|role.BoxOffice|role.Support, audited|keyed),
-	79: define[ErasePerson]("erase_person", settlement, audited),
+	92: define[CorrectPerson]("correct_person", owners|role.BoxOffice|role.Support, long|audited|keyed),
+	79: define[ErasePerson]("erase_person", settlement|owners, audited),
 
 	64: define[AssignEvent]("assign_event", owners, directory|long),
 	29: define[FinishEvents]("finish_events", role.Leader, directory),

@@ -2,8 +2,6 @@ package command
 
 import (
 	"cmp"
-	"fmt"
-	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -27,25 +25,24 @@ type Refund struct {
 	ManualReference string `cbor:"5,keyasint,omitzero" audit:"by_hand"`
 	// Amount, if set, is what the buyer gets instead of what the tickets cost. The organizer keeps the rest.
 	Amount holdfast.Money `cbor:"6,keyasint,omitzero"`
-	// NoTickets: refund only Amount, and leave all tickets as they are. With a ManualReference in place of an Amount, the
-	// command only records that the organizer has paid out what they owed after a cancellation or a return.
+	// NoTickets: refund only Amount, and leave all tickets as they are.
 	NoTickets bool `cbor:"7,keyasint,omitzero"`
 	// EvenIfUsed: staff know that some of the tickets have entered. Otherwise the outcome is holdfast.TicketUsed.
 	EvenIfUsed bool `cbor:"8,keyasint,omitzero"`
-	// Way says how the sender has paid the money out. It makes the refund a manual one; 0 means the way
-	// in which staff have taken the money, or else a transfer.
-	Way holdfast.PaymentWay `cbor:"9,keyasint,omitzero" audit:"by"`
-	// Unless ExpectedMinor is 0, these are the amount and the PaidOut of a preview. If the refund would now have others,
+	// Method says how the sender has paid the money out. It makes the refund a manual one; 0 means the method
+	// by which staff have taken the money, or else a transfer.
+	Method holdfast.PaymentMethod `cbor:"9,keyasint,omitzero" audit:"by"`
+	// Unless ExpectedMinor is 0, these are the amount and the manual method of a preview. If the refund would now have others,
 	// the outcome is holdfast.AmountMismatch.
-	ExpectedMinor   int64               `cbor:"10,keyasint,omitzero"`
-	ExpectedPaidOut holdfast.PaymentWay `cbor:"11,keyasint,omitzero"`
+	ExpectedMinor  int64                  `cbor:"10,keyasint,omitzero"`
+	ExpectedMethod holdfast.PaymentMethod `cbor:"11,keyasint,omitzero"`
 }
 
 func (c *Refund) Validate() error {
 	switch {
-	case c.Way > holdfast.ByTransfer:
-		return validWay(c.Way)
-	case c.NoTickets && c.Amount == holdfast.Money{} && !c.IsManual():
+	case c.Method > holdfast.ByTransfer:
+		return validMethod(c.Method)
+	case c.NoTickets && c.Amount == holdfast.Money{}:
 		return malformed("tickets", "give all, some tickets or an amount; nothing was refunded")
 	case c.Amount != holdfast.Money{} && c.Amount.AmountMinor <= 0:
 		return malformed("amount_minor", "it must be more than 0; nothing was refunded")
@@ -63,18 +60,13 @@ func (c *Refund) Validate() error {
 	)
 }
 
-// PaysOutOwed reports whether the command refunds nothing new, and only records that the organizer has paid out what they
-// owed.
-func (c *Refund) PaysOutOwed() bool {
-	return c.NoTickets && c.Amount == holdfast.Money{} && c.IsManual()
-}
-
 // ReferenceBytesMax is the maximum length of the reference for a refund that was paid manually, such as by bank
 // transfer.
 const ReferenceBytesMax = 64
 
 // MailOrder sends the buyer a message about the order's current state, with the link to the tickets. MailHash
-// identifies the recipient's mail address; if it is zero, the order's current address is used.
+// identifies the recipient's mail address; if it is zero, the order's current address is used. Another address is also
+// given to the linked orders.
 type MailOrder struct {
 	Header   `cbor:"-"`
 	Order    holdfast.OrderID  `cbor:"1,keyasint,omitzero"`
@@ -107,34 +99,6 @@ func (c *ReseatOrder) Validate() error {
 	return cmp.Or(validSeats(c.From, 1, holdfast.UnitsPerHoldMax), validSeats(c.To, 1, holdfast.UnitsPerHoldMax))
 }
 
-// MoveTickets atomically replaces tickets of an order by those of a staff hold for another date of the show. The hold
-// becomes an order of the same buyer, which costs nothing: see docs/concepts/money.md.
-type MoveTickets struct {
-	Header `cbor:"-"`
-	Order  holdfast.OrderID `cbor:"1,keyasint,omitzero"`
-	// Tickets[i] is replaced by the i-th unit of the hold To. Both must be extras, or neither.
-	Tickets []holdfast.TicketNumber `cbor:"2,keyasint,omitempty"`
-	To      holdfast.HoldID         `cbor:"3,keyasint,omitzero"`
-	// MailHash identifies the buyer's address on the other date. Without it, the new order gets no mails.
-	MailHash holdfast.MailHash `cbor:"4,keyasint,omitzero" audit:"-"`
-}
-
-func (c *MoveTickets) Validate() error {
-	err := inRange("tickets", len(c.Tickets), 1, holdfast.UnitsPerHoldMax)
-	for i := 0; err == nil && i < len(c.Tickets); i++ {
-		err = validTicket(c.Tickets[i])
-		if slices.Contains(c.Tickets[:i], c.Tickets[i]) {
-			err = malformed("tickets", "ticket %d stands twice", c.Tickets[i])
-		}
-	}
-	return err
-}
-
-// AuditValues shows the tickets as numbers, and the new order.
-func (c *MoveTickets) AuditValues() map[string]any {
-	return map[string]any{"order": c.Order, "tickets": fmt.Sprint(c.Tickets), "to": c.To.Order()}
-}
-
 // ReturnOrder refunds an order, including its fees, at the request of a buyer whose event was postponed. See
 // Postponement.
 type ReturnOrder struct {
@@ -143,6 +107,8 @@ type ReturnOrder struct {
 }
 
 // IsManual reports whether the sender says that they have paid the money out themselves.
-func (c *Refund) IsManual() bool { return c.ManualReference != "" || c.Way != 0 }
+func (c *Refund) IsManual() bool { return c.ManualReference != "" || c.Method != 0 }
 
-func validWay(way holdfast.PaymentWay) error { return inRange("by", way, 0, holdfast.ByTransfer) }
+func validMethod(method holdfast.PaymentMethod) error {
+	return inRange("by", method, 0, holdfast.ByTransfer)
+}

@@ -40,18 +40,32 @@ type RetryEffect struct {
 	Effect holdfast.EffectID `cbor:"1,keyasint,omitzero"`
 }
 
-// MarkRefunded records that the organizer paid a failed refund by other means, such as a bank transfer.
+// MarkRefunded records that the organizer has paid out a refund that was due or has failed, such as by a bank transfer.
 type MarkRefunded struct {
 	Header `cbor:"-"`
-	// Effect: identifies the failed refund in the outbox.
-	Effect holdfast.EffectID `cbor:"1,keyasint,omitzero"`
-	// Reference: the transfer's reference, for display; 1 to ReferenceBytesMax.
-	Reference string              `cbor:"2,keyasint,omitzero"`
-	Way       holdfast.PaymentWay `cbor:"3,keyasint,omitzero" audit:"by"` // 0 means holdfast.ByTransfer
+	// Effect names all failed refunds of one effect, also those of a payment without an order. If it is 0, Order and Refund
+	// name one refund.
+	Effect    holdfast.EffectID      `cbor:"1,keyasint,omitzero"`
+	Reference string                 `cbor:"2,keyasint,omitzero"`            // for display; at most ReferenceBytesMax
+	Method    holdfast.PaymentMethod `cbor:"3,keyasint,omitzero" audit:"by"` // 0 means holdfast.ByTransfer
+	Order     holdfast.OrderID       `cbor:"4,keyasint,omitzero"`
+	Refund    uint16                 `cbor:"5,keyasint,omitzero"` // holdfast.Refund.Number
 }
 
 func (c *MarkRefunded) Validate() error {
-	return cmp.Or(validText("reference", c.Reference, 1, ReferenceBytesMax), validWay(c.Way))
+	return cmp.Or(validText("reference", c.Reference, 0, ReferenceBytesMax), validMethod(c.Method))
+}
+
+// SetAccount tells a shard that an organizer has disconnected a payment account, or has connected it again. Meanwhile its
+// refunds fail with holdfast.CodeAccountDisconnected. Afterwards they are sent.
+type SetAccount struct {
+	Header    `cbor:"-"`
+	Account   string `cbor:"1,keyasint,omitzero"`
+	Connected bool   `cbor:"2,keyasint,omitzero"`
+}
+
+func (c *SetAccount) Validate() error {
+	return validText("account", c.Account, 1, holdfast.NameBytesMax)
 }
 
 // Subscribe tells a shard that an organization has a webhook, so that each change of its orders adds an effect of the kind

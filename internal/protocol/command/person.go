@@ -1,6 +1,10 @@
 package command
 
-import "github.com/holdfast-db/holdfast/fsm/holdfast"
+import (
+	"cmp"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
 
 // This file has the commands for buyers' personal data.
 
@@ -25,6 +29,14 @@ type CorrectPerson struct {
 	// Mail does what MailOrder does with MailHash, in the same step, so that no other correction comes between.
 	Mail     bool              `cbor:"3,keyasint,omitzero"`
 	MailHash holdfast.MailHash `cbor:"4,keyasint,omitzero" audit:"-"`
+	// Linked has the data of linked orders, which changes in the same step. Entries for other orders are ignored.
+	Linked []LinkedPerson `cbor:"5,keyasint,omitempty" audit:"secret"`
+}
+
+// LinkedPerson is the encrypted personal data of an order's buyer.
+type LinkedPerson struct {
+	Order      holdfast.OrderID `cbor:"1,keyasint,omitzero"`
+	Ciphertext []byte           `cbor:"2,keyasint,omitempty"`
 }
 
 // AuditValues shows the same as for a MailOrder.
@@ -33,7 +45,12 @@ func (c *CorrectPerson) AuditValues() map[string]any {
 }
 
 func (c *CorrectPerson) Validate() error {
-	return inRange("ciphertext", len(c.Ciphertext), 1, holdfast.PersonBytesMax)
+	err := cmp.Or(inRange("ciphertext", len(c.Ciphertext), 1, holdfast.PersonBytesMax),
+		inRange("linked", len(c.Linked), 0, holdfast.LinksPerOrderMax))
+	for _, linked := range c.Linked {
+		err = cmp.Or(err, inRange("linked", len(linked.Ciphertext), 1, holdfast.PersonBytesMax))
+	}
+	return err
 }
 
 // ErasePerson deletes the personal data of a hold or order.

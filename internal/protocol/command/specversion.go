@@ -38,6 +38,12 @@ func cutSpecVersion(cmd []byte) (version uint32, rest []byte) {
 			c.SpecVersion = 0
 			return version, Encode(c)
 		}
+	case kindHoldChange:
+		if c, err := DecodeAs[HoldChange](new(Decoder), cmd); err == nil {
+			version = c.SpecVersion
+			c.SpecVersion = 0
+			return version, Encode(c)
+		}
 	}
 	return 0, cmd
 }
@@ -45,6 +51,7 @@ func cutSpecVersion(cmd []byte) (version uint32, rest []byte) {
 var (
 	kindSetPriceTypes = KindFor[SetPriceTypes]()
 	kindStaffHold     = KindFor[StaffHold]()
+	kindHoldChange    = KindFor[HoldChange]()
 )
 
 // appendSpecVersion ends a Hold or a Swap whose count of selections is b[count].

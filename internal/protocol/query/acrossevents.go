@@ -103,3 +103,21 @@ type ChangesRequest struct {
 	After        OrderChange
 	Limit        uint32 // more than FeedOrdersMax+1 counts as that
 }
+
+// AttentionRequest asks for the events that need their organizer's attention.
+type AttentionRequest struct {
+	Organization string `cbor:",omitzero"`
+	NowMs        int64  // decides which invoices are overdue
+}
+
+// AttentionEventsMax limits the events in a Part of the read Attention. It has the newest.
+const AttentionEventsMax = 100
+
+// EventAttention is an event that needs attention.
+type EventAttention struct {
+	ID          holdfast.EventID
+	Name, Title string
+	StartsMs    int64  `cbor:",omitzero"`
+	TimeZone    string `cbor:",omitzero"`
+	view.Attention
+}

@@ -34,6 +34,8 @@ var (
 	Watch   = define[WatchRequest, holdfast.Changes]("watch", anyone, Paged|Endless)
 	Takings = define[TakingsRequest, view.Takings]("takings", cashiers, FromView)
 	Sales   = define[None, view.Sales]("sales", trusted|office, FromView)
+
+	Statement = define[None, view.Statement]("statement", trusted|office, FromView|Paced)
 )
 
 // Holds, orders and access codes. A public frontend may read one buyer's orders and one code, but may not list them
@@ -65,6 +67,8 @@ var (
 	OrderPosition = define[OrderRequest, uint32]("order_position", trusted|office, 0) // see FeedRequest
 	KeyOutcome    = define[KeyRequest, holdfast.Outcome]("key_outcome", trusted, NeverStale)
 	RefundPreview = define[command.Refund, holdfast.RefundPreview]("refund_preview", programs|office, 0)
+	ChangePreview = define[ChangeRequest, holdfast.ChangeQuote]("change_preview",
+		role.Operator|role.Owner|role.BoxOffice|role.Support, 0)
 	// ReturnPreview answers with the outcome that the command would have now.
 	ReturnPreview = define[command.ReturnTicket, holdfast.Outcome]("return_preview", programs, 0)
 )
@@ -83,6 +87,7 @@ var (
 	DailySales        = define[DaysRequest, Part[view.DayTotals]]("daily_sales", trusted|office, OfOrganization|FromView)
 	EventsWithTakings = define[DaysRequest, Part[[]holdfast.EventID]]("events_with_takings", cashiers,
 		OfOrganization|FromView)
+	Attention        = define[AttentionRequest, Part[[]EventAttention]]("attention", trusted|office, OfOrganization)
 	EventsWithOrders = define[EventsRequest, Part[[]EventWithOrders]]("events_with_orders", trusted, OfShard)
 	EventsOfOrder    = define[NamedOrderRequest, Part[[]EventWithOrders]]("events_of_order", trusted, OfShard)
 	EventsOfAddress  = define[AddressRequest, Part[[]EventWithOrders]]("events_of_address", programs, OfShard)

@@ -1,6 +1,8 @@
 package query
 
 import (
+	"cmp"
+
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -344,4 +346,16 @@ type NameRequest struct {
 // NameConflict says which field has a name that is reserved, and for what. It is zero if there is no such field.
 type NameConflict struct {
 	Field, Reason string `cbor:",omitzero"`
+}
+
+// ChangeRequest asks what a change of an order would cost at the box office. The read is about the event of the new seats.
+type ChangeRequest struct {
+	Hold   command.StaffHold
+	Method holdfast.PaymentMethod `cbor:",omitzero"` // as in command.ChangeOrder, like Waive
+	Waive  bool                   `cbor:",omitzero"`
+}
+
+// Validate checks the request as the commands would be.
+func (q *ChangeRequest) Validate() error {
+	return cmp.Or(q.Hold.Validate(), (&command.ChangeOrder{Method: q.Method}).Validate())
 }

@@ -370,12 +370,6 @@ func (inv *Inventory) Check() (problems []string) {
 			report("zone %d: counters %v, recount %v", zoneIndex, inv.zoneCounts[zoneIndex], counts[zoneIndex])
 		}
 	}
-	used := inv.geometry.days.Used(inv.Stock())
-	for day, capacity := range inv.geometry.days.Capacity {
-		if used[day] > int(capacity) {
-			report("day %d is oversold: %d places of %d are in use", day, used[day], capacity)
-		}
-	}
 	if recount := sumsOf(inv.geometry, counts); !inv.sums.equal(&recount) {
 		report("the sums of the zones' counters are %v, recount %v", inv.sums, recount)
 	}

@@ -35,7 +35,9 @@ type Request struct {
 	CurrentUnits  []holdfast.SeatIndex     // for a swap, the hold's current units; they may be picked again
 	AnyAllocation bool                     // specific seats may be in any allocation
 	EndedTiers    holdfast.TierSet         // none of their units may be added: see eventspec.Spec.EndedTiers
-	StepsUsed     int                      // by the command's earlier searches: see StepsMax
+	// Replaced has sold units that end when the hold is sold. Their places on a festival's days count as available.
+	Replaced  []holdfast.SeatIndex
+	StepsUsed int // by the command's earlier searches: see StepsMax
 
 	// The next two fields are for wishes: see wish.go.
 	SkippedTiers holdfast.TierSet         // tiers whose units are not picked by quantity
@@ -79,7 +81,7 @@ func (p *Picker) Pick(inv *Inventory, req *Request) holdfast.Outcome {
 		outcome = holdfast.SoldOut
 	}
 	if outcome == holdfast.OK {
-		outcome = inv.CheckDays(p.Units, req.CurrentUnits)
+		outcome = inv.CheckDays(p.Units, req.leaving())
 	}
 	p.StepsUsed = inv.steps
 	if inv.outOfSteps() {
@@ -91,6 +93,14 @@ func (p *Picker) Pick(inv *Inventory, req *Request) holdfast.Outcome {
 		p.Units = p.Units[:0]
 	}
 	return outcome
+}
+
+// leaving returns the units that give up their places on a festival's days, unless they are picked again.
+func (req *Request) leaving() []holdfast.SeatIndex {
+	if len(req.Replaced) > 0 { // such a hold is new
+		return req.Replaced
+	}
+	return req.CurrentUnits
 }
 
 // Explain adds details to a refusal that Pick returned: it sets p.Unavailable to the requested seats that cannot be

@@ -38,12 +38,12 @@ func TestDashboardHelpsPostponesAndCancels(t *testing.T) {
 	submit("[role=search]", "query", "ana@example.org", "Similar")
 	owner.do("open the order", click(".orders a"))
 	submit("#buyer", "name", "Anna Müller", "on its way")
-	owner.do("choose new seats", click("#move a"))
-	owner.untilText("the map is ready", "#marked", "Click seats")
-	owner.eval("mark a seat for each ticket", `document.querySelectorAll('[name=ticket]').forEach(
-		() => document.querySelector('.seatmap input:enabled:not(:checked)').click())`)
+	owner.do("choose new seats", click(`#move a[href$="/move"]`))
+	owner.markASeatForEachTicket()
 	inspect(owner, "reseat", "marked")
-	owner.do("move the tickets", click("#reseat button"))
+	owner.do("review the seats", click("#reseat button"))
+	inspect(owner, "reseat-review", "No money moves")
+	owner.do("reseat the tickets", click("#confirm-reseat button"))
 	inspect(owner, "history", "Moved from")
 
 	owner.open(pages + "/date")

@@ -141,10 +141,15 @@ func (v *tab) picture(selector string) image.Image {
 // formForDocs writes a picture of the editor's card that has an input whose name begins as given, if -pictures is set.
 func (v *tab) formForDocs(file, input string) {
 	v.t.Helper()
+	v.cardForDocs(file, fmt.Sprintf(".card:has([name^=%q])", input))
+}
+
+// cardForDocs writes a picture of the element with a selector, if the run makes pictures.
+func (v *tab) cardForDocs(file, card string) {
+	v.t.Helper()
 	if *pictures == "" {
 		return
 	}
-	card := fmt.Sprintf(".card:has([name^=%q])", input)
 	screen := v.picture(card).(interface {
 		SubImage(image.Rectangle) image.Image
 	})

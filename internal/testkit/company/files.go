@@ -33,6 +33,7 @@ venue: {name: %q, address: %q, time_zone: %s}
 contact: {name: %[8]q, mail: %[9]s}
 currency: eur
 transfers: {enabled: true}
+exchanges: {enabled: true}
 checkout:
   mode: test
   account: %[10]s

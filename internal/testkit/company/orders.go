@@ -200,7 +200,7 @@ func (b *builder) meetFate(ctx context.Context, s *show, e *Event, o *Order) err
 	first := client.TicketRequest{Event: e.EventRef, Ticket: holdfast.TicketID{Order: o.ID, Number: 1}}
 	switch o.Fate {
 	case InvoicePaid:
-		return call(cashier, organizer.MarkInvoicePaid, organizer.InvoicePayment{OrderAction: order})(ctx)
+		return call(cashier, organizer.RecordPayment, organizer.InvoicePayment{OrderAction: order})(ctx)
 	case InvoiceCancelled:
 		return call(cashier, organizer.CancelInvoice, organizer.InvoiceCancellation{OrderAction: order})(ctx)
 	case PartlyRefunded, RefundFailed:
@@ -220,7 +220,7 @@ func (b *builder) meetFate(ctx context.Context, s *show, e *Event, o *Order) err
 		return call(cashier, organizer.Reseat,
 			organizer.ReseatRequest{OrderAction: order, Tickets: []string{"1"}, To: []string{"Gallery/A/1"}})(ctx)
 	case Moved:
-		return call(support, organizer.MoveTickets, organizer.MoveRequest{OrderAction: order, Date: s.dates[1].Name,
+		return call(support, organizer.ChangeDate, organizer.DateChange{OrderAction: order, Date: s.dates[1].Name,
 			Seats: []string{"Gallery/A/1", "Gallery/A/2"}})(ctx)
 	}
 	return nil

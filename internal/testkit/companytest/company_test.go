@@ -62,8 +62,10 @@ func TestCompanyHasAYearBehindIt(t *testing.T) {
 }
 
 func checkEveryState(t *testing.T, s *Site, owner organizer.Caller) {
-	// An order is capturing only until a worker gets to it.
-	missing := slices.DeleteFunc(slices.Clone(organizer.OrderStates), func(state string) bool { return state == "capturing" })
+	// An order is capturing, or its refund pending, only until a worker gets to it.
+	missing := slices.DeleteFunc(slices.Clone(organizer.OrderStates), func(state string) bool {
+		return state == "capturing" || state == "refund_pending"
+	})
 	for _, e := range []*company.Event{s.Everything, s.Cancelled, s.Show[0], s.Tonight} {
 		for _, sold := range e.Orders {
 			o, err := organizer.GetOrder.Call(t.Context(), owner, organizer.OrderRef{Event: e.Name, Order: sold.ID.String()})

@@ -205,7 +205,10 @@ func (c *caller) samples(key *organizer.Client, row *organizer.Row, e *company.E
 		order = e.Orders[0]
 	}
 	fates := map[*organizer.Row]company.Fate{organizer.RecallTicket.Row: company.PassedOn,
-		organizer.MarkInvoicePaid.Row: company.InvoiceOpen, organizer.CancelInvoice.Row: company.InvoiceOpen}
+		organizer.RecordPayment.Row: company.InvoiceOpen, organizer.CancelInvoice.Row: company.InvoiceOpen,
+		organizer.CorrectPayment.Row: company.Cash, organizer.PayOutRefund.Row: company.RefundFailed,
+		organizer.ChangeOrder.Row: company.Card, organizer.PreviewChange.Row: company.Reseated,
+		organizer.EraseBuyer.Row: company.Refunded}
 	order = cmp.Or(e.Order(fates[row]), order)
 	var picture bytes.Buffer
 	s.must(png.Encode(&picture, image.NewGray(image.Rect(0, 0, 4, 3))))
@@ -222,8 +225,11 @@ func (c *caller) samples(key *organizer.Client, row *organizer.Row, e *company.E
 		"createEvent.file": file, "planEvent.file": file, "findOrders.query": s.Regulars[0].Mail.String(),
 		"sellTickets.best": 1, "sellTickets.skip_questions": true, "createHold.best": 1, "holdAtBoxOffice.best": 1,
 		"refund.amount_minor": 1_00, "previewRefund.all": true, "retryEffects.all": true, "changeBuyer.name": "Anna",
-		"reseat.tickets": []string{"1"}, "reseat.to": []string{"Gallery/A/7"}, "moveTickets.tickets": []string{"1"},
-		"moveTickets.seats": []string{"Gallery/A/6"}, "postponeEvent.confirm": true, "changeVenue.confirm": true,
+		"reseat.tickets": []string{"1"}, "reseat.to": []string{"Gallery/A/7"}, "changeDate.tickets": []string{"1"},
+		"changeDate.seats": []string{"Gallery/A/6"}, "payment": "1", "refund": "1", "correctPayment.by": "card",
+		"changeOrder.tickets": []string{"2"}, "changeOrder.best": 1, "changeOrder.waive": true,
+		"previewChange.tickets": []string{"2"}, "previewChange.best": 1,
+		"postponeEvent.confirm": true, "changeVenue.confirm": true,
 		"cancelEvent.confirm": true, "mailHolders.confirm": true, "repeatDate.weeks": 1,
 		"copyShow.starts": []string{"2041-05-02 19:30"},
 	}

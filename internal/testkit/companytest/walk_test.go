@@ -221,7 +221,7 @@ func (w *walker) kindOf(a *action) string {
 	isOrderPage := strings.HasSuffix(route, "{order}")
 	isFirstPage := a.method == http.MethodGet && a.fields == nil && a.to.RawQuery == "" && strings.HasSuffix(route, "}")
 	isPage := a.method == http.MethodGet && a.to.RawQuery == "" && !strings.Contains(path, ".")
-	if order != nil && (soak.Enabled() || isOrderPage && isFirstPage) {
+	if order != nil && (soak.Enabled() || isOrderPage && (isFirstPage || w.thorough && !isStaff)) {
 		kind += string(order.Fate)
 	}
 	if soak.Enabled() || isFirstPage || w.thorough && (isPage || e == w.site.Offloaded || e == w.site.Cancelled) {
@@ -237,13 +237,13 @@ func (s *Site) parse(path string) (event *company.Event, order *company.Order, r
 		at := slices.IndexFunc(s.Events, func(e *company.Event) bool {
 			return part == e.Name || err == nil && id.Event() == e.ID
 		})
-		if at >= 0 {
+		if at >= 0 && order == nil { // a path may go on to a linked order of another date
 			event = s.Events[at]
 		}
 		if at >= 0 || err == nil || strings.HasSuffix(rest, "/events") {
 			part = "*"
 		}
-		if at >= 0 && err == nil {
+		if at >= 0 && err == nil && order == nil {
 			if i := slices.IndexFunc(event.Orders, func(o *company.Order) bool { return o.ID == id }); i >= 0 {
 				order = event.Orders[i]
 			}

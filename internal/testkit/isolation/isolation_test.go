@@ -24,7 +24,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -181,10 +180,6 @@ func (tr *trial) tryCommand(kind command.Kind) {
 	nobody := tr.imaginary("nobody")
 	reached := false
 	looksUp := false
-	var onOtherDate holdfast.HoldID
-	if _, moves := commandtest.Of(kind, 0).(*command.MoveTickets); moves {
-		onOtherDate = tr.holdOnAnotherDate(own)
-	}
 	for seed := range uint64(commandsPerKind) {
 		cmd := commandtest.Of(kind, seed)
 		if sell, ok := cmd.(*command.Sell); ok { // users may not sell against a payment
@@ -198,9 +193,13 @@ func (tr *trial) tryCommand(kind command.Kind) {
 		}
 		naming := func(t *tenant) command.Command {
 			tr.aimAt(t, kind.String(), kind.Roles(), cmd)
+			if hold, ok := cmd.(*command.StaffHold); ok { // it names either a hold or an order
+				hold.Change = command.OrderChange{}
+			}
 			return cmd
 		}
 		named := tr.aimAt(tr.victim, kind.String(), kind.Roles(), cmd)
+		naming(tr.victim)
 		if _, err := command.Decode(command.Encode(cmd)); err != nil {
 			tr.Fatalf("%s is invalid with ids in all its fields; make a valid one in tryCommand: %v", kind, err)
 		}
@@ -227,13 +226,13 @@ func (tr *trial) tryCommand(kind command.Kind) {
 				case *command.Scan:
 					c.Scan = organizer.NewScanID()
 					c.Ticket = holdfast.TicketRef{Order: t.orderCode, Number: 1}
-				case *command.MoveTickets:
-					if seed > 0 { // the order is looked up only after the hold has been found
-						c.To = onOtherDate
-					}
 				case *command.StaffHold:
 					*c = command.StaffHold{Hold: t.hold, Selections: []command.SeatSelection{
 						{Kind: command.SelectBest, Count: 1, Section: holdfast.AnySection, Tier: holdfast.AnyTier}}}
+					if seed%2 == 1 {
+						c.Hold = holdfast.HoldID{}
+						c.Change = command.OrderChange{Order: t.order, Tickets: []holdfast.TicketNumber{1}}
+					}
 				}
 				result, err := tr.maxAtRival.submit(own.event, cmd)
 				if s := result.Scan; s != nil {
@@ -253,7 +252,7 @@ func (tr *trial) tryCommand(kind command.Kind) {
 			if got != want {
 				tr.Errorf("%s with acme's ids is answered\n%s\nand with ids that do not exist\n%s", kind, got, want)
 			}
-			looksUp = true
+			looksUp = kind != command.KindFor[command.ErasePerson]() // it answers OK even if there is nothing to erase
 			reached = reached || answer(own) != want
 		}
 	}
@@ -263,26 +262,15 @@ func (tr *trial) tryCommand(kind command.Kind) {
 	}
 }
 
-// holdOnAnotherDate gives a tenant's show a second date, and holds one of its seats for the staff.
-func (tr *trial) holdOnAnotherDate(t *tenant) holdfast.HoldID {
-	spec := t.spec
-	spec.Name = t.spec.Name + "-later"
-	spec.Details.Show = t.spec.ShowName()
-	date, err := eventplan.Put(tr.Context(), tr.client, spec)
-	tr.must(err)
-	tr.must(conn.Of(tr.client).Send(tr.Context(), date.EventRef, &command.SetSale{State: holdfast.SaleOpen}))
-	h, err := tr.client.StaffHold(tr.Context(),
-		client.StaffHoldRequest{Event: date.EventRef, Selections: []client.Selection{client.SeatIndexes{0}}})
-	tr.must(err)
-	return h.ID
-}
-
 func (tr *trial) request(row *query.Row, t *tenant) any {
 	request := reflect.New(row.Request).Interface()
 	tr.aimAt(t, "the read "+row.Name, row.Roles, request)
 	switch q := request.(type) {
 	case *command.Refund:
 		q.Reason = holdfast.RefundOrganizer
+	case *query.ChangeRequest:
+		q.Hold = command.StaffHold{Change: command.OrderChange{Order: t.order, Tickets: []holdfast.TicketNumber{1}},
+			Selections: []command.SeatSelection{{Kind: command.SelectBest, Count: 1, Section: holdfast.AnySection, Tier: holdfast.AnyTier}}}
 	case *holdfast.EventFilter:
 		q.After = 0 // a cursor, which would skip the tenant's only event
 	case *query.WishChoicesRequest:
@@ -450,6 +438,10 @@ func (tr *trial) tryRoutes(own *tenant) {
 			"group":     {"card-0123456789abcdef"},
 			"step":      {"details"},
 			"number":    {"1"},
+			"payment":   {"1"},
+			"refund":    {"1"},
+			"change":    {objectsOf.hold.String()},
+			"linked":    {objectsOf.order.String()},
 			"$":         {""},
 		}
 		method, path, _ := strings.Cut(pattern, " ")

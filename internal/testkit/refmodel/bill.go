@@ -4,6 +4,7 @@ import (
 	"math/big"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -57,8 +58,15 @@ func (h *modelHold) incursSeatFee(u holdfast.SeatIndex) bool {
 
 // bill returns the totals of an unsold hold by the event's current rules. An unknown promotion code gives no discount.
 func (h *modelHold) bill(code holdfast.PromoCode) modelBill {
-	rules := h.event.spec.PaymentRules
-	b := modelBill{price: h.seatsPrice(), ticketBps: rules.TaxBps, extraBps: rules.TaxBps, feeBps: rules.TaxBps,
+	discount := int64(0)
+	if promo, _ := h.event.promo(code); promo != nil {
+		discount = min(promo.AmountMinor, h.seatsPrice()) + rounded(h.seatsPrice(), int64(promo.Bps), 10_000) // one of them is 0
+	}
+	return h.billBy(h.event.spec.PaymentRules, discount)
+}
+
+func (h *modelHold) billBy(rules eventspec.PaymentRules, discount int64) modelBill {
+	b := modelBill{price: h.seatsPrice(), discount: discount, ticketBps: rules.TaxBps, extraBps: rules.TaxBps, feeBps: rules.TaxBps,
 		taxIncluded: rules.TaxIncluded}
 	if rules.ExtraTax.Set {
 		b.extraBps = rules.ExtraTax.Bps
@@ -68,9 +76,6 @@ func (h *modelHold) bill(code holdfast.PromoCode) modelBill {
 	}
 	for _, u := range filter(h.units, h.event.isExtra) {
 		b.extras += h.prices[u].AmountMinor
-	}
-	if promo, _ := h.event.promo(code); promo != nil {
-		b.discount = min(promo.AmountMinor, b.price) + rounded(b.price, int64(promo.Bps), 10_000) // one of them is 0
 	}
 	currency, _ := h.event.spec.Currency.Rule()
 	b.extrasDiscount = spread(b.discount/currency.ChargeStep, []int64{b.price - b.extras, b.extras})[1] * currency.ChargeStep

@@ -23,18 +23,22 @@ func (m *model) staffHold(e *modelEvent, c *command.StaffHold) holdfast.Outcome 
 		return holdfast.EventNotOpen
 	case e.sale == holdfast.SalePaused, m.suspended:
 		return holdfast.EventPaused
-	case !e.validSelections(c.Allocation, c.Selections), count == 0, len(c.Types) > count,
+	case !e.validSelections(c.Allocation, c.Selections), count == 0 && !c.Change.IsSet(), selectsNothing(c.Selections), len(c.Types) > count,
 		slices.ContainsFunc(c.Types, badType):
 		return holdfast.SelectionInvalid
 	}
 	h := e.newHold(holdfast.HoldID(c.ID), holdfast.BuyerID(c.ID))
-	if !c.Hold.IsZero() {
-		var outcome holdfast.Outcome
-		if h, outcome = m.openHold(e, c.Hold, holdfast.BuyerID(c.Hold)); outcome != holdfast.OK {
-			return outcome
-		}
+	outcome := holdfast.OK
+	if c.Change.IsSet() {
+		h.change, outcome = m.findChange(e, &c.Change, true)
+	} else if !c.Hold.IsZero() {
+		h, outcome = m.swappableHold(e, c.Hold, holdfast.BuyerID(c.Hold))
+	}
+	if outcome != holdfast.OK {
+		return outcome
 	}
 	req := e.staffRequest(c, h.units)
+	req.replaced = h.change.seatsOn(e)
 	var extras []command.SeatSelection
 	req.selections, extras = splitSelections(c.Selections)
 	pick := e.pickAll(req, extras)
@@ -45,12 +49,21 @@ func (m *model) staffHold(e *modelEvent, c *command.StaffHold) holdfast.Outcome 
 	next.units = pick.units
 	for i, u := range next.units {
 		next.setType(u, 0)
+		if types := h.change.typesOn(e); i < len(types) && !e.isExtra(u) {
+			next.setType(u, types[i])
+		}
 		if i < len(c.Types) {
 			next.setType(u, c.Types[i])
 		}
 	}
 	m.price(next, h)
 	deadline := max(h.deadline, m.clock.Add(ms(e.rules().HoldTTLMs)))
+	if next.change != nil {
+		if _, outcome := m.priceChange(next, false); outcome != holdfast.OK {
+			return outcome
+		}
+		defer m.beginChange(next)
+	}
 	if c.Hold.IsZero() {
 		m.addHold(next, deadline)
 		return holdfast.OK
@@ -96,10 +109,10 @@ func (h *modelHold) saleBill(c *command.Sell) modelBill {
 
 // invoiceDue returns what the buyer has yet to pay of an invoice. The invoice is open while that is above 0.
 func (o *modelOrder) invoiceDue() int64 {
-	if !o.onCredit {
+	if !o.invoiced {
 		return 0
 	}
-	return o.remaining + o.kept.sum()
+	return o.worth() - (o.paid() - sumOf(o.refunds) - o.exchanged)
 }
 
 func (m *model) openInvoice(e *modelEvent, id holdfast.OrderID) (*modelHold, holdfast.Outcome) {
@@ -113,18 +126,52 @@ func (m *model) openInvoice(e *modelEvent, id holdfast.OrderID) (*modelHold, hol
 	}
 }
 
-func (m *model) markInvoicePaid(e *modelEvent, c *command.MarkInvoicePaid) holdfast.Outcome {
+func (m *model) recordPayment(e *modelEvent, c *command.RecordPayment) holdfast.Outcome {
 	h, outcome := m.openInvoice(e, c.Order)
-	if outcome == holdfast.OK && c.ExpectedMinor != 0 && c.ExpectedMinor != h.order.invoiceDue() {
+	if outcome != holdfast.OK {
+		return outcome
+	}
+	currency, _ := e.spec.Currency.Rule()
+	message := modelEffect{reason: holdfast.NotificationInvoicePartPaid, amount: cmp.Or(c.AmountMinor, h.order.invoiceDue())}
+	switch {
+	case message.amount == h.order.invoiceDue():
+		message.reason = holdfast.NotificationInvoicePaid
+	case message.amount > h.order.invoiceDue(), message.amount%currency.ChargeStep != 0:
 		return holdfast.AmountMismatch
+	case len(h.order.payments) >= holdfast.PaymentsPerOrderMax:
+		return holdfast.LedgerFull
 	}
-	if outcome == holdfast.OK {
-		m.book(h.order, holdfast.LedgerInvoicePaid, h.order.invoiceDue())
-		h.order.onCredit = false
-		h.order.invoicePaidBy = cmp.Or(c.Way, holdfast.ByTransfer)
-		m.callWebhook(h, modelEffect{reason: holdfast.NotificationInvoicePaid})
+	m.addPayment(h.order, holdfast.OrderPayment{Method: cmp.Or(c.Method, holdfast.ByTransfer), AmountMinor: message.amount,
+		Reference: c.Reference})
+	m.notifyBuyer(h, message)
+	return holdfast.OK
+}
+
+func (m *model) correctPayment(e *modelEvent, c *command.CorrectPayment) holdfast.Outcome {
+	h := m.findOrder(e, c.Order)
+	if h == nil {
+		return holdfast.OrderUnknown
 	}
-	return outcome
+	o := h.order
+	at := slices.IndexFunc(o.payments, func(p holdfast.OrderPayment) bool { return p.Number == c.Payment && p.CanBeCorrected() })
+	hasLeft := len(o.refunds) > 0 || slices.ContainsFunc(o.tickets, func(t *modelTicket) bool { return t.exchanged })
+	switch {
+	case at < 0, c.Method == 0 && (!o.invoiced || hasLeft):
+		return holdfast.PaymentFixed
+	case o.payments[at].Method == c.Method:
+		return holdfast.OK
+	case len(o.payments) > holdfast.PaymentsPerOrderMax-2:
+		return holdfast.LedgerFull
+	}
+	wrong := o.payments[at]
+	o.payments[at].Reversed = true
+	m.addPayment(o, holdfast.OrderPayment{Method: wrong.Method, AmountMinor: -wrong.AmountMinor, Corrects: c.Payment})
+	if c.Method != 0 {
+		m.addPayment(o, holdfast.OrderPayment{Method: c.Method, AmountMinor: wrong.AmountMinor, Corrects: c.Payment,
+			Reference: wrong.Reference})
+	}
+	m.callWebhook(h, modelEffect{reason: holdfast.NotificationPaymentCorrected, amount: wrong.AmountMinor})
+	return holdfast.OK
 }
 
 func (m *model) cancelInvoice(e *modelEvent, c *command.CancelInvoice) holdfast.Outcome {
@@ -133,7 +180,8 @@ func (m *model) cancelInvoice(e *modelEvent, c *command.CancelInvoice) holdfast.
 		return holdfast.TicketUsed
 	}
 	if outcome == holdfast.OK {
-		due := h.order.invoiceDue()
+		due := h.order.worth()
+		m.grant(h, h.funds(), nil, modelPayout{})
 		m.cancelUnpaid(h)
 		h.order.kept = nil
 		m.book(h.order, holdfast.LedgerInvoiceCancelled, due)

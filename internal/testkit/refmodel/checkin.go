@@ -245,8 +245,8 @@ func (e *modelEvent) verdict(c *command.Scan, atMs int64) (holdfast.Verdict, *mo
 		return holdfast.ScanRefunded, t
 	case status == holdfast.TicketEventCancelled:
 		return holdfast.ScanCancelled, t
-	case status == holdfast.TicketMoved:
-		return holdfast.ScanMoved, t
+	case status == holdfast.TicketExchanged:
+		return holdfast.ScanExchanged, t
 	case status == holdfast.TicketReturned:
 		return holdfast.ScanOnResale, t
 	case status == holdfast.TicketDisputed:

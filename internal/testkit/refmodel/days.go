@@ -88,7 +88,7 @@ func (e *modelEvent) checkDays(next, own []holdfast.SeatIndex) holdfast.Outcome 
 				!slices.Contains(own, u)
 		})
 		switch {
-		case d.Capacity == 0 || excess <= 0:
+		case d.Capacity == 0 || excess <= 0, e.placesOn(day, after) <= e.placesOn(day, e.isTaken):
 		case excess > len(heldByOthers):
 			return holdfast.SoldOut
 		default:
@@ -101,11 +101,23 @@ func (e *modelEvent) checkDays(next, own []holdfast.SeatIndex) holdfast.Outcome 
 // oversells reports whether a description has fewer places on some day than are in use.
 func (e *modelEvent) oversells(next *eventspec.Spec) bool {
 	for day, d := range next.Days {
-		if d.Capacity > 0 && e.placesOn(day, e.isTaken) > int(d.Capacity) {
+		if d.Capacity > 0 && e.placesOn(day, e.isTaken)-e.placesInBothOf(day) > int(d.Capacity) {
 			return true
 		}
 	}
 	return false
+}
+
+// placesInBothOf counts the places of a day that both the old and the new tickets of a pending exchange use.
+func (e *modelEvent) placesInBothOf(day int) (n int) {
+	counts := func(u holdfast.SeatIndex) bool { return !e.isExtra(u) && e.daysOf(u).Has(day) }
+	for _, from := range e.orders {
+		if h := from.order.pending; h != nil && h.event == e {
+			old := filter(h.change.tickets, func(t *modelTicket) bool { return counts(t.Seat) })
+			n += min(len(old), len(filter(h.units, counts)))
+		}
+	}
+	return n
 }
 
 // placesInOrder returns all units in the order in which places without numbers are given out.

@@ -27,6 +27,7 @@ func (m *model) chooseWithout(tooDear []holdfast.TierIndex, h *modelHold, asked 
 	e := h.event
 	req := e.newSeatRequest(e.allocationFor(asked, code), selections, h.units)
 	req.tooDear = tooDear
+	req.replaced = h.change.seatsOn(e)
 	req.ordinary = e.allocationFor(holdfast.Public, code)
 	tickets, extras := splitSelections(selections)
 	req.selections = tickets

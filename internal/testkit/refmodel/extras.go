@@ -59,7 +59,7 @@ func (e *modelEvent) pickAll(req seatRequest, extras []command.SeatSelection) mo
 			return modelPick{outcome: holdfast.SoldOut}
 		}
 	}
-	if outcome := e.checkDays(got.units, req.ownSeats); outcome != holdfast.OK {
+	if outcome := e.checkDays(got.units, slices.Concat(req.ownSeats, req.replaced)); outcome != holdfast.OK {
 		return modelPick{outcome: outcome}
 	}
 	return got

@@ -48,7 +48,7 @@ func drawFestival(t *dice) eventspec.Spec {
 func observeDays(t *dice, e *modelEvent, got, want *view.Event) {
 	isFree := func(u holdfast.SeatIndex) bool { return e.units[u].state == holdfast.Free }
 	must(t, "free places", got.Total.Free, len(filter(e.sellable(), isFree)))
-	for tier := range holdfast.TierIndex(festivalKinds) {
+	for tier := range holdfast.TierIndex(min(festivalKinds, len(e.spec.Tiers))) {
 		var bought []holdfast.SeatIndex
 		for _, u := range filter(e.placesInOrder(), isFree) {
 			if e.units[u].tier == tier && e.checkDays(append(bought, u), nil) == holdfast.OK {

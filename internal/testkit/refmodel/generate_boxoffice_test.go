@@ -1,6 +1,8 @@
 package refmodel
 
 import (
+	"cmp"
+
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
@@ -29,8 +31,19 @@ func (d *driver) staffHold(t *dice, h command.Header, e *modelEvent) command.Com
 
 func hasOpenInvoice(h *modelHold) bool { return isOrder(h) && h.order.invoiceDue() > 0 }
 
-func (d *driver) markInvoicePaid(t *dice, h command.Header, e *modelEvent) command.Command {
-	return &command.MarkInvoicePaid{Header: h, Order: d.holdOf(t, e, hasOpenInvoice).id.Order()}
+func (d *driver) recordPayment(t *dice, h command.Header, e *modelEvent) command.Command {
+	return &command.RecordPayment{Header: h, Order: d.holdOf(t, e, hasOpenInvoice).id.Order(), Reference: one(t, "reference", "", "R 1"),
+		AmountMinor: one[int64](t, "amount", 0, 0, 100, 500, 1_000_000), Method: between(t, "method", 0, holdfast.ByTransfer)}
+}
+
+func (d *driver) correctPayment(t *dice, h command.Header, e *modelEvent) command.Command {
+	hasPayments := func(h *modelHold) bool { return isOrder(h) && len(h.order.payments) > 0 }
+	return &command.CorrectPayment{Header: h, Order: d.holdOf(t, e, hasPayments).id.Order(),
+		Payment: one[uint16](t, "payment", 0, 1, 1, 1, 2, 3), Method: between(t, "method", 0, holdfast.ByTransfer)}
+}
+
+func (d *driver) setAccount(t *dice, h command.Header, e *modelEvent) command.Command {
+	return &command.SetAccount{Header: h, Account: cmp.Or(e.spec.PaymentRules.Account, "other"), Connected: often(t, "connected", 2, 3)}
 }
 
 func (d *driver) cancelInvoice(t *dice, h command.Header, e *modelEvent) command.Command {

@@ -27,6 +27,7 @@ func drawSpec(t *dice, id holdfast.EventID) eventspec.Spec {
 		WaitlistOfferMs: one[uint32](t, "offer", 0, 2000),
 		Transfers:       drawHandover(t),
 		Resale:          drawHandover(t),
+		Exchanges:       drawHandover(t),
 	}
 	for i := range between(t, "tiers", 2, 3) {
 		s.Tiers = append(s.Tiers, eventspec.Tier{Name: fmt.Sprint(i), PriceMinor: drawPrice(t)})

@@ -85,7 +85,7 @@ func (d *driver) drawRef(t *dice, p *modelPayment) string {
 
 func (d *driver) sell(t *dice, h command.Header, e *modelEvent) command.Command {
 	held := d.holdOf(t, e, mayPay)
-	if isOrder(held) && held.payer() == held && often(t, "the same again", 1, 2) {
+	if isOrder(held) && held.order.kind != holdfast.SoldByExchange && often(t, "the same again", 1, 2) {
 		sale := held.sale()
 		return &command.Sell{Header: h, Hold: held.id, SaleKind: sale.kind, Attempt: sale.attempt,
 			Amount: sale.amount, Payment: sale.ref}
@@ -286,6 +286,11 @@ func (d *driver) retryEffect(t *dice, h command.Header, e *modelEvent) command.C
 
 func (d *driver) markRefunded(t *dice, h command.Header, e *modelEvent) command.Command {
 	x := d.effectOf(t, e, func(x *modelEffect) bool { return x.kind == holdfast.EffectRefund })
+	if often(t, "by number", 1, 2) {
+		owes := func(h *modelHold) bool { return isOrder(h) && len(h.order.refunds) > 0 }
+		return &command.MarkRefunded{Header: h, Order: d.holdOf(t, e, owes).id.Order(), Refund: between[uint16](t, "refund", 1, 2),
+			Method: one(t, "method", 0, holdfast.InCash)}
+	}
 	return &command.MarkRefunded{Header: h, Effect: x.id, Reference: "transfer 1"}
 }
 
@@ -300,7 +305,7 @@ func (d *driver) refund(t *dice, h command.Header, e *modelEvent) command.Comman
 		Reason:          one(t, "reason", holdfast.RefundBuyer, holdfast.RefundOrganizer),
 		ManualReference: one(t, "by hand", "", "", "cash"),
 		EvenIfUsed:      often(t, "even if used", 1, 2),
-		Way:             one(t, "way", 0, 0, 0, 0, 0, holdfast.InCash),
+		Method:          one(t, "method", 0, 0, 0, 0, 0, holdfast.InCash),
 	}
 	if often(t, "some seats", 3, 4) {
 		c.Seats = someOf(t, e, held.units)
@@ -313,8 +318,6 @@ func (d *driver) refund(t *dice, h command.Header, e *modelEvent) command.Comman
 			c.Seats = nil
 			c.ReturnSeats = false
 		}
-	} else if c.ManualReference != "" && c.Reason == holdfast.RefundOrganizer && len(c.Seats) == 0 && !c.ReturnSeats {
-		c.NoTickets = true // only what is owed
 	}
 	return c
 }

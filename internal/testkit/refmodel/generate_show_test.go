@@ -1,71 +1,13 @@
 package refmodel
 
-// This file generates moves between the dates of a show, and computes what reads show of them.
+// This file generates changes of orders, also to other dates of a show.
 
 import (
 	"slices"
 
-	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
-
-func isStaffHold(h *modelHold) bool { return h.buyer == h.id.StaffBuyer() && h.order == nil }
-
-// moveTickets usually names a staff hold of some date, and as many tickets as it has units.
-func (d *driver) moveTickets(t *dice, h command.Header, e *modelEvent) command.Command {
-	date := one(t, "date", append(d.model.datesOf(e), one(t, "event", d.events...))...)
-	if others := without(d.model.datesOf(e), e); len(others) > 0 && often(t, "another date", 3, 4) {
-		date = one(t, "date", others...)
-	}
-	return d.moveTo(t, h, e, d.holdOf(t, date, isStaffHold))
-}
-
-func (d *driver) moveTo(t *dice, h command.Header, e *modelEvent, held *modelHold) command.Command {
-	fits := func(h *modelHold) bool { return isOrder(h) && len(h.order.ownTickets()) >= len(held.units) }
-	from := d.holdOf(t, e, fits)
-	c := &command.MoveTickets{
-		Header:   h,
-		Order:    from.id.Order(),
-		To:       held.id,
-		MailHash: holdfast.MailHash{between[byte](t, "mail", 0, 1)},
-	}
-	if fits(from) && often(t, "fitting", 7, 8) {
-		own := from.order.ownTickets()
-		for _, i := range t.Perm(len(own))[:len(held.units)] {
-			c.Tickets = append(c.Tickets, own[i].Number)
-		}
-	}
-	if len(c.Tickets) == 0 {
-		c.Tickets = []holdfast.TicketNumber{between[holdfast.TicketNumber](t, "ticket", 1, 4)}
-	}
-	return c
-}
-
-// changeDates moves tickets of the event to other dates, and then does things to the orders of all dates.
-func (d *driver) changeDates(t *dice, e *modelEvent) {
-	others := without(d.model.datesOf(e), e)
-	if len(others) == 0 || d.model.events[e.id] == nil {
-		return
-	}
-	d.purchases(t, e)
-	d.commands(t, e, "payments", 6)
-	for range 3 {
-		date := one(t, "date", others...)
-		c := &command.StaffHold{
-			Header: d.header(date.id),
-			Selections: []command.SeatSelection{{Kind: command.SelectBest,
-				Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: between[uint8](t, "count", 1, 2)}},
-		}
-		if d.send(t, c) == holdfast.OK && d.model.holds[holdfast.HoldID(c.ID)] != nil {
-			d.send(t, d.moveTo(t, d.header(e.id), e, d.model.holds[holdfast.HoldID(c.ID)]))
-		}
-	}
-	for _, date := range append(others, e) {
-		d.commands(t, date, "orders", 5)
-	}
-}
 
 func (m *model) datesView(e *modelEvent) []holdfast.EventID {
 	ids := m.coldDatesOf(e)
@@ -79,100 +21,102 @@ func (m *model) datesView(e *modelEvent) []holdfast.EventID {
 	return ids
 }
 
-// movesView leaves out the codes of the other orders.
-func movesView(h *modelHold) (paidBy *holdfast.DateMove, movedTo []holdfast.DateMove) {
-	link := func(other *modelHold, tickets []*modelTicket, atMs int64) holdfast.DateMove {
-		x := holdfast.DateMove{Event: other.event.id, Order: other.id.Order(), At: holdfast.WallTime(atMs)}
-		for _, t := range tickets {
-			x.Tickets = append(x.Tickets, t.Number)
+// drawChange usually names some open tickets of an order of the show, and selects as many on the date e.
+func (d *driver) drawChange(t *dice, e *modelEvent) (c command.OrderChange, selections []command.SeatSelection) {
+	from := d.holdOf(t, one(t, "date", append(d.model.datesOf(e), e)...), hasTickets)
+	c.Order = from.id.Order()
+	count := uint8(0)
+	if hasTickets(from) {
+		for _, ticket := range filter(from.order.openTickets(), func(*modelTicket) bool { return often(t, "ends", 2, 3) }) {
+			c.Tickets = append(c.Tickets, ticket.Number)
+			if !ticket.Extra {
+				count++
+			}
 		}
-		return x
 	}
-	if o := h.order; o.paidBy != nil {
-		paidBy = new(link(o.paidBy, paidTickets(o.tickets), o.soldMs))
+	if often(t, "any ticket", 1, 10) {
+		c.Tickets = []holdfast.TicketNumber{between[holdfast.TicketNumber](t, "ticket", 1, 4)}
 	}
-	for _, x := range h.order.moves {
-		movedTo = append(movedTo, link(x.to, x.tickets, x.atMs))
+	if count > 0 && len(e.spec.Sections) > 0 {
+		selection := command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: count}
+		if section := holdfast.SectionIndex(below(t, "section", len(e.spec.Sections))); !e.spec.Sections[section].General() {
+			selection.Section = section
+		} else if !e.spec.IsExtra(section) {
+			selection = command.SeatSelection{Kind: command.SelectGeneral, Section: section, Count: count}
+		}
+		selections = append(selections, selection)
 	}
-	return paidBy, movedTo
+	for section := range holdfast.SectionIndex(len(e.spec.Sections)) {
+		if e.spec.IsExtra(section) && (count == 0 || often(t, "add-on", 1, 3)) {
+			selections = append(selections, command.SeatSelection{Kind: command.SelectExtra, Section: section, Count: 1})
+		}
+	}
+	if len(selections) == 0 || often(t, "any seats", 1, 5) {
+		selections = d.staffHold(t, command.Header{}, e).(*command.StaffHold).Selections
+	}
+	return c, selections
 }
 
-// directedShow reaches the refusals of a move that random runs seldom do, and offloads dates that share tickets.
-func directedShow(t *dice, reached reachedPairs) {
-	d := newDriver(t, fsm.Config{}, reached)
-	const ok = holdfast.OK
-	send := func(want holdfast.Outcome, event holdfast.EventID, c command.Command) holdfast.HoldID {
-		t.Helper()
-		return d.expect(t, want, event, c)
-	}
-	for i, name := range []string{"gala", "gala-2"} {
-		send(ok, holdfast.EventID(i+1), &command.PutEvent{Spec: eventspec.Spec{Name: name, Currency: "eur",
-			Details: eventspec.Details{Show: "gala"}, Tiers: []eventspec.Tier{{Name: "std", PriceMinor: 1000}},
-			Sections:  []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 9}},
-			HoldRules: eventspec.HoldRules{HoldTTLMs: 1000}, Transfers: eventspec.Handover{Enabled: true}}})
-		send(ok, holdfast.EventID(i+1), &command.SetSale{State: holdfast.SaleOpen})
-	}
-	places := func(n uint8) []command.SeatSelection {
-		return []command.SeatSelection{{Kind: command.SelectGeneral, Count: n}}
-	}
-	hold := func(event holdfast.EventID, n uint8) holdfast.HoldID {
-		return send(ok, event, &command.StaffHold{Selections: places(n)})
-	}
-	order := hold(1, 3).Order()
-	invoiced := hold(1, 1).Order()
-	send(ok, 1, &command.Sell{Hold: order.Hold(), SaleKind: holdfast.SoldForCash, Amount: d.events[0].money(3000)})
-	send(ok, 1, &command.Sell{Hold: invoiced.Hold(), SaleKind: holdfast.SoldByInvoice, InvoiceOpen: true,
-		Amount: d.events[0].money(1000)})
-	move := func(want holdfast.Outcome, from holdfast.OrderID, to holdfast.HoldID, tickets ...holdfast.TicketNumber) {
-		t.Helper()
-		send(want, d.model.holds[from.Hold()].event.id, &command.MoveTickets{Order: from, To: to, Tickets: tickets})
-	}
+func (d *driver) staffChange(t *dice, h command.Header, e *modelEvent) command.Command {
+	c := &command.StaffHold{Header: h}
+	c.Change, c.Selections = d.drawChange(t, e)
+	return c
+}
 
-	expired := hold(2, 1)
-	d.idle(t, 3)
-	move(holdfast.HoldExpired, order, expired, 1)
-	released := hold(2, 1)
-	send(ok, 2, &command.Release{Hold: released, Buyer: released.StaffBuyer()})
-	move(holdfast.HoldReleased, order, released, 1)
-	move(holdfast.HoldNotYours, order, send(ok, 2, &command.Hold{Buyer: people[0], Selections: places(1)}), 1)
-	paying := hold(2, 1)
-	send(ok, 2, &command.BeginPayment{
-		Hold:    paying,
-		Buyer:   paying.StaffBuyer(),
-		Attempt: 1,
-		Amount:  d.events[0].money(1000),
-	})
-	move(holdfast.HoldInPayment, order, paying, 1)
-	send(ok, 2, &command.CancelPayment{Hold: paying, Buyer: paying.StaffBuyer()})
-	send(ok, 2, &command.Release{Hold: paying, Buyer: paying.StaffBuyer()})
+func (d *driver) holdChange(t *dice, h command.Header, e *modelEvent) command.Command {
+	c := &command.HoldChange{Header: h, SpecVersion: d.specVersion(t, e)}
+	c.Change, c.Selections = d.drawChange(t, e)
+	return c
+}
 
-	second := hold(2, 1)
-	move(holdfast.OrderNotPaid, invoiced, second, 1)
-	move(holdfast.SeatNotInOrder, order, second, 4)
-	move(holdfast.MoveNotAllowed, order, second, 1, 2)
-	send(ok, 1, &command.Scan{Scan: holdfast.ScanID{1}, Door: "north",
-		Ticket: holdfast.TicketRef{Order: d.model.holds[order.Hold()].shortCode(), Number: 3}})
-	move(holdfast.TicketUsed, order, second, 3)
-	move(ok, order, second, 2)
-	sold := hold(2, 1)
-	send(ok, 2, &command.Sell{Hold: sold, SaleKind: holdfast.SoldComplimentary, Amount: d.events[0].money(0)})
-	move(holdfast.HoldAlreadySold, order, sold, 1)
-	move(holdfast.TicketNotValid, order, hold(2, 1), 2)
-	back := hold(1, 1)
-	last := hold(2, 1)
-	move(ok, second.Order(), back, 1)
-	move(ok, back.Order(), last, 1)
+func (d *driver) changeOrder(t *dice, h command.Header, e *modelEvent) command.Command {
+	return d.completing(t, h, d.holdOf(t, e, func(h *modelHold) bool { return h.change != nil && h.change.byStaff }))
+}
 
-	d.idle(t, 3)
-	send(ok, 1, &command.SetSale{State: holdfast.SaleClosed})
-	send(holdfast.EventNotMovable, 1, &command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: 4})
-	send(holdfast.EventNotFinished, 1, &command.OffloadEvent{})
-	send(ok, 2, &command.SetSale{State: holdfast.SaleClosed})
-	send(ok, 1, &command.OffloadEvent{})
-	d.restore(t)
-	refund := &command.Refund{Order: last.Order(), Reason: holdfast.RefundBuyer}
-	send(holdfast.EventOffloaded, 2, refund)
-	send(ok, 1, &command.ReloadEvent{Hash: d.model.cold[1].hash, Offset: uint32(len(d.model.cold[1].inState))})
-	send(ok, 2, &command.Refund{Order: refund.Order, Reason: refund.Reason})
-	must(t, "refunded", orderView(d.model.holds[order.Hold()]).Ledger.Refunded, 1000)
+func (d *driver) completing(t *dice, h command.Header, held *modelHold) command.Command {
+	c := &command.ChangeOrder{Header: h, Hold: held.id, Waive: often(t, "waive", 1, 3), Method: between(t, "method", 0, holdfast.ByTransfer)}
+	if held.change != nil && often(t, "fitting", 9, 10) {
+		price, _ := d.model.priceChange(held, c.Waive)
+		c.Order = held.change.from.id.Order()
+		c.DifferenceMinor = price.difference() + one[int64](t, "error", 0, 0, 0, 0, 0, 1)
+	}
+	return c
+}
+
+// changeDates changes orders of the event's show to completion, with other things in between.
+func (d *driver) changeDates(t *dice, e *modelEvent) {
+	if d.model.events[e.id] == nil {
+		return
+	}
+	d.purchases(t, e)
+	d.commands(t, e, "payments", 6)
+	for range 6 {
+		date := one(t, "date", append(d.model.datesOf(e), e)...)
+		c := one(t, "by", d.staffChange, d.holdChange)(t, d.header(date.id), date)
+		d.send(t, c)
+		d.commands(t, e, "orders", one(t, "meanwhile", 0, 0, 2))
+		if held := d.model.holds[holdfast.HoldID(c.Head().ID)]; held != nil && held.change != nil {
+			d.settle(t, held)
+		}
+		d.commands(t, date, "orders", 2)
+	}
+}
+
+// settle completes a pending change, or leaves its payment to later commands.
+func (d *driver) settle(t *dice, held *modelHold) {
+	e := held.event
+	price, _ := d.model.priceChange(held, false)
+	due := e.money(max(price.difference(), 0))
+	switch {
+	case held.change.byStaff:
+		d.send(t, d.completing(t, d.header(e.id), held))
+	case due.AmountMinor == 0:
+		d.send(t, &command.Sell{Header: d.header(e.id), Hold: held.id, SaleKind: holdfast.SoldWithoutCharge, Amount: due})
+	default:
+		d.send(t, &command.BeginPayment{Header: d.header(e.id), Hold: held.id, Buyer: held.buyer, Attempt: 1, Amount: due,
+			Capture: holdfast.CaptureAutomatic})
+		d.commands(t, e, one(t, "group", "orders", "payments"), one(t, "meanwhile", 0, 0, 3))
+		d.send(t, &command.Sell{Header: d.header(e.id), Hold: held.id, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: due,
+			Payment: "pi_" + held.id.String(), Mode: e.spec.PaymentRules.Mode, Account: e.spec.PaymentRules.Account})
+	}
 }

@@ -28,6 +28,7 @@ type modelHold struct {
 	extended  bool
 	code      holdfast.AccessCode // the access code that it uses
 	usesPromo holdfast.PromoCode  // the promotion that it uses
+	change    *modelChange        // nil unless it is for a pending change
 	order     *modelOrder         // nil until it is sold
 }
 
@@ -141,7 +142,7 @@ func (m *model) swap(e *modelEvent, c *command.Swap) holdfast.Outcome {
 	if o := m.checkOnSale(e); o != holdfast.OK {
 		return o
 	}
-	h, found := m.openHold(e, c.Hold, c.Buyer)
+	h, found := m.swappableHold(e, c.Hold, c.Buyer)
 	count := ticketsRequested(c.Selections)
 	if e.inBallotPhase() && count > 0 {
 		return holdfast.BallotOnly
@@ -291,7 +292,19 @@ func (m *model) openHold(e *modelEvent, id holdfast.HoldID, buyer holdfast.Buyer
 	return h, holdfast.OK
 }
 
+// swappableHold is openHold for a command that gives the hold other units.
+func (m *model) swappableHold(e *modelEvent, id holdfast.HoldID, buyer holdfast.BuyerID) (*modelHold, holdfast.Outcome) {
+	h, o := m.openHold(e, id, buyer)
+	if h != nil && h.change != nil {
+		return nil, holdfast.ChangeNotAllowed
+	}
+	return h, o
+}
+
 func (m *model) endHold(h *modelHold, endReason holdfast.Outcome) {
+	if h.change != nil {
+		h.change.from.order.pending = nil
+	}
 	m.abandonAttempt(h)
 	h.event.setUnits(h.units, nil, holdfast.Free)
 	delete(m.holds, h.id)

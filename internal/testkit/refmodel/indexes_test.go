@@ -33,6 +33,7 @@ var indexComparisons = map[*query.Row]func(*fullScan){
 	query.OrdersOf.Row:          (*fullScan).compareOrdersOfAddresses,
 	query.Sellers.Row:           (*fullScan).compareSellers,
 	query.OrderChanges.Row:      (*fullScan).compareFeed,
+	query.Attention.Row:         (*fullScan).compareAttention,
 }
 
 // readsWithoutOrders are the other reads of a whole shard.
@@ -271,10 +272,7 @@ func (s *fullScan) compareCounts() {
 		}
 		scan := totals{}
 		for _, o := range e.orders {
-			s.note("an exchanged ticket", o.PaidBy != nil)
-			if o.PaidBy != nil {
-				continue
-			}
+			s.note("an exchanged ticket", o.Balance.CreditMinor > 0)
 			scan.add(1, quarterOf(o.SoldAt.UnixMilli()), "orders")
 			for _, entry := range o.Entries {
 				tickets := filter(entry.Parts, func(p holdfast.LedgerPart) bool {
@@ -295,8 +293,8 @@ func (s *fullScan) compareCounts() {
 func (s *fullScan) compareCashReports() {
 	for _, e := range s.events {
 		for _, o := range filter(e.orders, func(o holdfast.Order) bool { return o.SaleKind == holdfast.SoldByPayment }) {
-			for _, r := range o.ManualRefunds {
-				report := e.view.Takings(e.ID, quarterOf(r.At.UnixMilli()), quarterOf(r.At.UnixMilli())+quarterMs)
+			for _, r := range filter(o.Refunds, func(r holdfast.Refund) bool { return r.Method.IsManual() }) {
+				report := e.view.Takings(e.ID, quarterOf(r.PaidAt.UnixMilli()), quarterOf(r.PaidAt.UnixMilli())+quarterMs)
 				s.note("only a payout for an online order", len(report) == 1 && report[0].Orders == 0)
 			}
 		}
@@ -321,6 +319,33 @@ func (s *fullScan) compareEvents() {
 	for _, organization := range organizations {
 		part := ask(s.t.T, s.machine, 0, query.EventsWithOrders, query.EventsRequest{Organization: organization})[0]
 		s.same("the events of "+organization, part.Answer, s.eventsWith(organization, anyOrder))
+	}
+}
+
+// compareAttention compares what the orders show. Effects and payments without an order can add to it.
+func (s *fullScan) compareAttention() {
+	found := map[holdfast.EventID]query.EventAttention{}
+	for _, e := range ask(s.t.T, s.machine, 0, query.Attention, query.AttentionRequest{NowMs: math.MaxInt64})[0].Answer {
+		found[e.ID] = e
+	}
+	for _, e := range s.events {
+		var invoices, due int
+		var hasFailed bool
+		for _, o := range e.orders {
+			if o.InvoiceOpen {
+				invoices++
+			}
+			if len(o.RefundsIn(holdfast.RefundIsDue)) > 0 {
+				due++
+			}
+			hasFailed = hasFailed || slices.ContainsFunc(o.RefundsIn(holdfast.RefundHasFailed),
+				func(r holdfast.Refund) bool { return r.Payer == holdfast.OrderID{} })
+		}
+		a := found[e.ID]
+		s.same("the invoices and due refunds of "+e.Name, []int{a.OverdueInvoices, a.RefundsDue}, []int{invoices, due})
+		if hasFailed && a.StuckRefunds == 0 {
+			s.t.Fatalf("%s has a failed refund, but needs only this attention: %+v", e.Name, a)
+		}
 	}
 }
 

@@ -11,17 +11,25 @@ import (
 
 // This file says what an order is worth, and writes its ledger: see docs/concepts/money.md.
 
-// taxedSum is an amount of money and the tax that it contains.
-type taxedSum struct{ sum, tax int64 }
+// taxedSum is an amount of money and the tax that it contains. fees and feeTax are parts of the two.
+type taxedSum struct{ sum, tax, fees, feeTax int64 }
 
 // byRate has money by its tax rate, in basis points.
 type byRate map[uint16]taxedSum
 
-func (m *byRate) add(bps uint16, sum, tax int64) {
+// add adds a part, or with the sign -1 subtracts it.
+func (m *byRate) add(bps uint16, part taxedSum, sign int64) {
 	if *m == nil {
 		*m = byRate{}
 	}
-	(*m)[bps] = taxedSum{(*m)[bps].sum + sum, (*m)[bps].tax + tax}
+	was := (*m)[bps]
+	(*m)[bps] = taxedSum{was.sum + sign*part.sum, was.tax + sign*part.tax, was.fees + sign*part.fees, was.feeTax + sign*part.feeTax}
+}
+
+func (m *byRate) addAll(parts byRate, sign int64) {
+	for bps, part := range parts {
+		m.add(bps, part, sign)
+	}
 }
 
 func (m byRate) sum() (sum int64) {
@@ -31,9 +39,9 @@ func (m byRate) sum() (sum int64) {
 	return sum
 }
 
-// openTickets returns the tickets that are not refunded. A cancelled order has none.
+// openTickets returns the tickets that are neither refunded nor exchanged. A cancelled order has none.
 func (o *modelOrder) openTickets() []*modelTicket {
-	return filter(o.tickets, func(t *modelTicket) bool { return !t.Refunded && o.state != holdfast.OrderCancelled })
+	return filter(o.tickets, func(t *modelTicket) bool { return !t.Refunded && !t.exchanged && o.state != holdfast.OrderCancelled })
 }
 
 // lines returns the ledger's parts for some tickets, and for the fee per order if it goes with them; their sum; and the
@@ -44,39 +52,67 @@ func (o *modelOrder) lines(tickets []*modelTicket, withOrderFee bool) (parts []h
 		parts = append(parts, holdfast.LedgerPart{Kind: holdfast.PartTicket, Ticket: t.Number, Amounts: t.Amounts,
 			TaxBps: t.TaxBps, FeeTaxBps: feeBps, FeeTaxMinor: t.feeTax})
 		fee := o.bill.withTax(holdfast.Amounts{FeesMinor: t.Amounts.FeesMinor}, t.feeTax).Total()
-		fees.add(feeBps, fee, t.feeTax)
-		all.add(t.TaxBps, t.Amounts.Total()-fee, t.Amounts.Tax()-t.feeTax)
+		fees.add(feeBps, taxedSum{fee, t.feeTax, fee, t.feeTax}, +1)
+		all.add(t.TaxBps, taxedSum{sum: t.Amounts.Total() - fee, tax: t.Amounts.Tax() - t.feeTax}, +1)
 	}
 	if withOrderFee && len(tickets) > 0 && o.orderFee != (holdfast.Amounts{}) {
 		parts = append(parts, holdfast.LedgerPart{Kind: holdfast.PartOrderFee, Amounts: o.orderFee, TaxBps: feeBps})
-		fees.add(feeBps, o.orderFee.Total(), o.orderFee.Tax())
+		fees.add(feeBps, taxedSum{o.orderFee.Total(), o.orderFee.Tax(), o.orderFee.Total(), o.orderFee.Tax()}, +1)
 	}
-	all.add(feeBps, fees[feeBps].sum, fees[feeBps].tax)
+	all.addAll(fees, +1)
 	return parts, all, fees
 }
 
+// What a part of a sum consists of before anything else.
+const (
+	feesFirst  = true
+	priceFirst = false
+)
+
 // partOf returns x as a part of a whole, with its tax.
-func (o *modelOrder) partOf(whole byRate, x int64) (part byRate) {
+func (o *modelOrder) partOf(whole byRate, x int64, startsWithFees bool) (parts byRate) {
 	var weights []int64
 	for _, bps := range o.bill.rates() {
 		weights = append(weights, whole[bps].sum)
 	}
 	for i, share := range spread(x, weights) {
-		if bps := o.bill.rates()[i]; share == whole[bps].sum {
-			part.add(bps, share, whole[bps].tax)
-		} else {
-			part.add(bps, share, min(taxIn(share, bps), whole[bps].tax))
+		bps := o.bill.rates()[i]
+		all := whole[bps]
+		part := taxedSum{sum: share, tax: min(taxIn(share, bps), all.tax)}
+		price := taxedSum{sum: all.sum - all.fees, tax: all.tax - all.feeTax}
+		fees := taxedSum{sum: all.fees, tax: all.feeTax}
+		switch {
+		case startsWithFees && share <= fees.sum:
+			fees = part
+		case startsWithFees:
+		case share <= price.sum:
+			fees = taxedSum{}
+		default:
+			fees = taxedSum{sum: share - price.sum, tax: part.tax - price.tax}
 		}
+		part.fees = fees.sum
+		part.feeTax = fees.tax
+		if share == all.sum {
+			part = all
+		}
+		parts.add(bps, part, +1)
 	}
-	return part
+	return parts
+}
+
+// divide returns the price and the fees of a sum, each with its tax.
+func (b modelBill) divide(sum taxedSum) (price, fees holdfast.Amounts) {
+	price = b.withTax(price, sum.tax-sum.feeTax)
+	price.PriceMinor = sum.sum - sum.fees - price.TaxMinor
+	fees = b.withTax(fees, sum.feeTax)
+	fees.FeesMinor = sum.fees - fees.TaxMinor
+	return price, fees
 }
 
 // takeKept gives back up to an amount of what the organizer has kept, and returns the rest of the amount.
 func (o *modelOrder) takeKept(amount int64) (rest int64) {
-	taken := o.partOf(o.kept, min(amount, o.kept.sum()))
-	for bps, part := range taken {
-		o.kept.add(bps, -part.sum, -part.tax)
-	}
+	taken := o.partOf(o.kept, min(amount, o.kept.sum()), priceFirst)
+	o.kept.addAll(taken, -1)
 	return amount - taken.sum()
 }
 
@@ -89,14 +125,15 @@ func (o *modelOrder) revenue() map[ledgerKey]holdfast.LedgerPart {
 	}
 	parts, open, _ := o.lines(o.openTickets(), true)
 	for bps, sum := range o.kept {
-		kept := o.bill.withTax(holdfast.Amounts{}, sum.tax)
-		kept.FeesMinor = sum.sum - kept.TaxMinor
-		parts = append(parts, holdfast.LedgerPart{Kind: holdfast.PartKeptFees, Amounts: kept, TaxBps: bps})
+		price, fees := o.bill.divide(sum)
+		parts = append(parts, holdfast.LedgerPart{Kind: holdfast.PartKeptFees, Amounts: fees, TaxBps: bps},
+			holdfast.LedgerPart{Kind: holdfast.PartKeptPrice, Amounts: price, TaxBps: bps})
 	}
-	for bps, sum := range o.partOf(open, open.sum()-o.remaining) {
-		credit := o.bill.withTax(holdfast.Amounts{}, sum.tax)
-		credit.DiscountMinor = sum.sum - credit.TaxMinor
-		parts = append(parts, holdfast.LedgerPart{Kind: holdfast.PartCredit, Amounts: credit.Negated(), TaxBps: bps})
+	for bps, sum := range o.partOf(open, open.sum()-o.remaining, priceFirst) {
+		price, fees := o.bill.divide(sum)
+		credit := price.Plus(fees).Plus(holdfast.Amounts{PriceMinor: -price.PriceMinor, DiscountMinor: price.PriceMinor})
+		parts = append(parts, holdfast.LedgerPart{Kind: holdfast.PartCredit, Amounts: credit.Negated(), TaxBps: bps,
+			FeeTaxMinor: -sum.feeTax})
 	}
 	for _, part := range parts {
 		all[ledgerKey{part.Kind, part.Ticket, part.TaxBps}] = part
@@ -120,6 +157,9 @@ func (m *model) book(o *modelOrder, kind holdfast.LedgerEntryKind, amount int64)
 	for _, kind := range []holdfast.LedgerPartKind{holdfast.PartOrderFee, holdfast.PartKeptFees, holdfast.PartCredit} {
 		for _, bps := range o.bill.rates() {
 			keys = append(keys, ledgerKey{kind: kind, bps: bps})
+			if kind == holdfast.PartKeptFees {
+				keys = append(keys, ledgerKey{kind: holdfast.PartKeptPrice, bps: bps})
+			}
 		}
 	}
 	now := o.revenue()
@@ -129,6 +169,9 @@ func (m *model) book(o *modelOrder, kind holdfast.LedgerEntryKind, amount int64)
 		after, is := now[key]
 		if before.Amounts != after.Amounts || key.kind == holdfast.PartTicket && was != is {
 			change := after.Amounts.Plus(before.Amounts.Negated())
+			if key.kind == holdfast.PartCredit && (kind == holdfast.LedgerChargeback || kind == holdfast.LedgerChargebackReversed) {
+				key.kind = holdfast.PartChargeback
+			}
 			entry.Parts = append(entry.Parts, holdfast.LedgerPart{Kind: key.kind, Ticket: key.ticket, Amounts: change,
 				TaxBps: key.bps, FeeTaxBps: max(before.FeeTaxBps, after.FeeTaxBps),
 				FeeTaxMinor: after.FeeTaxMinor - before.FeeTaxMinor})
@@ -142,7 +185,7 @@ func (m *model) book(o *modelOrder, kind holdfast.LedgerEntryKind, amount int64)
 	if currency, _ := o.event.spec.Currency.Rule(); hasMoney && kind != holdfast.LedgerSale && currency.Decimals == 0 {
 		entry.Parts = append(entry.Parts, o.rounding(entry)...)
 	}
-	if len(entry.Parts) > 0 || !o.ledgerIsFull() || kind == holdfast.LedgerInvoicePaid {
+	if len(entry.Parts) > 0 || !o.ledgerIsFull() {
 		o.entries = append(o.entries, entry)
 	}
 }
@@ -189,7 +232,7 @@ func (o *modelOrder) rounding(entry holdfast.LedgerEntry) (parts []holdfast.Ledg
 			}
 		}
 		more := eventspec.TaxRates{bps}.FittingTax(0, gross, tax-earlier) - tax
-		amounts := holdfast.Amounts{TaxMinor: more, FeesMinor: -more}
+		amounts := holdfast.Amounts{TaxMinor: more, PriceMinor: -more}
 		if o.bill.taxIncluded {
 			amounts = holdfast.Amounts{TaxIncludedMinor: more}
 		}

@@ -1,6 +1,7 @@
 package refmodel
 
 import (
+	"math"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -163,21 +164,15 @@ func (m *model) returnOrder(e *modelEvent, c *command.ReturnOrder) holdfast.Outc
 	if h == nil {
 		return holdfast.OrderUnknown
 	}
-	tickets := filter(h.order.ownTickets(), func(t *modelTicket) bool { return t.Holder.IsZero() && t.Door == "" })
-	payer := h.payer()
 	switch {
-	case len(h.order.ownTickets()) == 0:
+	case len(h.order.openTickets()) == 0:
 		return holdfast.OK
-	case h.returnUntilMs() <= m.wallMs, len(tickets) == 0, payer.order.payment == nil && payer.order.remaining > 0:
+	case len(m.returnable(h)) == 0:
 		return holdfast.ReturnNotAllowed
-	case payer.order.payment.isDisputed():
+	case h.refundsWait():
 		return holdfast.OrderDisputed
 	}
-	gets := m.refundInFull(payer, paidTickets(tickets))
-	m.voidMoved(h, tickets)
-	m.tellOfVoidTickets(payer, paidTickets(tickets), gets)
-	m.returnSeats(h, tickets)
-	m.afterRefund(payer)
+	m.refundBy(h, refundTerms{tickets: m.returnable(h), most: math.MaxInt64, returnsSeats: true, tells: true})
 	return holdfast.OK
 }
 
@@ -278,12 +273,11 @@ func (m *model) sweepOrders(e *modelEvent) {
 	for _, reason := range []holdfast.NotificationReason{holdfast.NotificationEventCancelled,
 		holdfast.NotificationPostponed, holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged} {
 		for _, h := range e.orders[:e.toTell[reason]] {
-			if len(h.order.ownTickets()) == 0 {
+			if len(h.order.openTickets()) == 0 {
 				continue
 			}
 			if reason == holdfast.NotificationEventCancelled {
-				m.refundForOrganizer(h, h.order.ownTickets())
-				m.afterRefund(h.payer())
+				m.refundBy(h, refundTerms{tickets: h.order.openTickets(), most: math.MaxInt64})
 			}
 			m.notify(h, modelEffect{reason: reason})
 		}
@@ -293,14 +287,9 @@ func (m *model) sweepOrders(e *modelEvent) {
 	clear(e.toTell)
 }
 
-// refundForOrganizer refunds tickets in full. What the provider has not collected, the organizer owes.
-func (m *model) refundForOrganizer(h *modelHold, tickets []*modelTicket) {
-	o := h.payer().order
-	paid := paidTickets(tickets)
-	if gets := m.refundInFull(h.payer(), paid); o.payment == nil && !o.onCredit && gets > 0 {
-		o.dueByHand = o.dueByHand + gets
-		h.order.payerOwes = h != h.payer()
-		o.unsentTickets = append(o.unsentTickets, numbersOf(paid)...)
-	}
-	m.voidMoved(h, tickets)
+// returnable returns the tickets that the buyer can return because of a postponement.
+func (m *model) returnable(h *modelHold) []*modelTicket {
+	return filter(h.order.openTickets(), func(t *modelTicket) bool {
+		return t.Holder.IsZero() && t.Door == "" && m.wallMs < h.returnUntilMs() && h.refundsOnline()
+	})
 }

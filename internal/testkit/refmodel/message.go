@@ -34,7 +34,7 @@ func (m *model) sweepMessage(e *modelEvent) {
 	mailed := map[holdfast.MailHash]bool{{}: true}
 	for _, h := range e.orders[:e.toTell[reason]] {
 		holds := map[holdfast.TransferID]bool{} // the buyer has the id zero
-		for _, t := range h.order.ownTickets() {
+		for _, t := range h.order.openTickets() {
 			holds[t.Holder] = holds[t.Holder] || !h.awaitsResale(t)
 		}
 		if holds[holdfast.TransferID{}] && e.persons[h.id] != nil && !mailed[h.order.mail] {

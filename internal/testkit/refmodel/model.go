@@ -31,9 +31,10 @@ type model struct {
 	wallMs        int64          // the latest wall clock time in the log, in Unix milliseconds
 	hashRequested bool           // the current entry has a HashState command
 
-	epoch       holdfast.RestoreEpoch
-	subscribers map[string]bool // organizations with webhooks; "" is the operator
-	suspended   bool            // after a restore, until it is reconciled
+	epoch        holdfast.RestoreEpoch
+	subscribers  map[string]bool // organizations with webhooks; "" is the operator
+	disconnected map[string]bool // payment accounts
+	suspended    bool            // after a restore, until it is reconciled
 
 	events    map[holdfast.EventID]*modelEvent
 	arrived   []*modelEvent // the same events, in the order in which they were created or moved here
@@ -88,7 +89,7 @@ func newModel(shard holdfast.ShardID, limits modelLimits) *model {
 		endReasons: map[holdfast.HoldID]holdfast.Outcome{}, dedupTable: map[holdfast.CommandID]modelOutcome{},
 		requests: map[modelKey]modelRequest{}, keysByRoot: map[[32]byte][]holdfast.QueueKey{},
 		keysByLeaf: map[draw.Hash]holdfast.QueueKey{}, exports: map[string]*parcel{},
-		cold: map[holdfast.EventID]*modelCold{}, subscribers: map[string]bool{},
+		cold: map[holdfast.EventID]*modelCold{}, subscribers: map[string]bool{}, disconnected: map[string]bool{},
 	}
 }
 
@@ -222,6 +223,9 @@ func contentsOf(c command.Command) (encoded string, specVersion uint32) {
 		specVersion = c.SpecVersion
 		c.SpecVersion = min(c.SpecVersion, 1)
 	case *command.StaffHold:
+		specVersion = c.SpecVersion
+		c.SpecVersion = 0
+	case *command.HoldChange:
 		specVersion = c.SpecVersion
 		c.SpecVersion = 0
 	case *command.SetPriceTypes:

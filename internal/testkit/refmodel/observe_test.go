@@ -1,7 +1,6 @@
 package refmodel
 
 import (
-	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -176,17 +175,11 @@ func (d *driver) observeHolds(t *dice, m *fsm.Machine, stateView *fsm.StateView,
 	orders := slices.Collect(stateView.Orders(e.id))
 	must(t, "orders", len(orders), len(e.orders))
 	for i, got := range orders {
-		slices.SortFunc(got.FailedRefunds, func(a, b holdfast.FailedRefund) int {
-			return cmp.Compare(a.Effect, b.Effect)
-		})
 		got.Code = 0 // Check verifies that it is unique
-		if got.PaidBy != nil {
-			got.PaidBy.Code = 0
+		for j := range got.Links {
+			got.Links[j].Code = 0
 		}
-		for j := range got.MovedTo {
-			got.MovedTo[j].Code = 0
-		}
-		must(t, "order", got, orderView(e.orders[i]))
+		must(t, "order", got, d.model.orderView(e.orders[i]))
 	}
 }
 
@@ -275,11 +268,11 @@ func (d *driver) viewOf(e *modelEvent) view.Event {
 		Over:      e.over,
 		EventRef:  e.ref(),
 		Sale:      e.sale,
-		Suspended: d.model.suspended,
-		Version:   e.version,
-		Revision:  e.revision,
-		Spec:      e.spec,
-		Dates:     d.model.datesView(e), FirstDate: e.firstDate,
+		Suspended: d.model.suspended, AccountDisconnected: d.model.lacksAccount(e),
+		Version:  e.version,
+		Revision: e.revision,
+		Spec:     e.spec,
+		Dates:    d.model.datesView(e), FirstDate: e.firstDate,
 		Total: shown(func(u holdfast.SeatIndex) bool { return !e.isExtra(u) }),
 	}
 	if e.queueSpec().Enabled {

@@ -23,10 +23,12 @@ type modelOrder struct {
 	traits      holdfast.Traits
 	corrections uint16 // of the mail address
 	soldMs      int64
-	onCredit    bool // sold with an open invoice, and not marked as paid
+	invoiced    bool // sold with an open invoice
 
-	paidBy *modelHold // if its tickets came from another date
-	moves  []modelDateMove
+	linked      []*modelHold // the other orders of its purchase
+	origin      *modelChange // that has made it, or nil
+	pending     *modelHold   // the hold of its pending change, or nil
+	changeHolds int
 
 	bill      modelBill
 	tickets   []*modelTicket
@@ -38,11 +40,10 @@ type modelOrder struct {
 	entries   []holdfast.LedgerEntry
 	booked    map[ledgerKey]holdfast.LedgerPart // the revenue at the last entry
 
-	unsentTickets []holdfast.TicketNumber // refunded, and in no effect yet
-	dueByHand     int64                   // what the organizer must give back for a cancelled event
-	invoicePaidBy holdfast.PaymentWay
-	payerOwes     bool // its refund is part of its payer's dueByHand
-	manualRefunds []holdfast.ManualRefund
+	payments  []holdfast.OrderPayment // without that at the provider
+	refunds   []*modelRefund
+	credits   []*modelCredit
+	exchanged int64 // what it has given to the orders that replace its tickets
 }
 
 type modelTicket struct {
@@ -54,21 +55,20 @@ type modelTicket struct {
 	reseated bool
 	past     []pastTicket // what it was at the end of each earlier millisecond in which it changed
 
-	moved bool         // to another date
-	paid  *modelTicket // if it came from another date: the ticket that has its money
+	exchanged bool
 }
 
 func (h *modelHold) statusOf(t *modelTicket) holdfast.TicketStatus {
-	switch o := h.payer().order; {
-	case t.moved:
-		return holdfast.TicketMoved
+	switch o := h.order; {
+	case t.exchanged:
+		return holdfast.TicketExchanged
 	case t.Refunded && !t.withEvent:
 		return holdfast.TicketRefunded
 	case h.event.isCancelled():
 		return holdfast.TicketEventCancelled
 	case h.awaitsResale(t):
 		return holdfast.TicketReturned
-	case o.payment.suspends():
+	case h.isSuspended():
 		return holdfast.TicketDisputed
 	case o.state == holdfast.OrderUnpaid || o.state == holdfast.OrderCancelled:
 		return holdfast.TicketUnpaid
@@ -79,7 +79,7 @@ func (h *modelHold) statusOf(t *modelTicket) holdfast.TicketStatus {
 // ticketFor returns the ticket that has a seat, or waits for its resale; nil if there is none.
 func (o *modelOrder) ticketFor(seat holdfast.SeatIndex) *modelTicket {
 	return first(o.tickets, func(t *modelTicket) bool {
-		return t.Seat == seat && (!t.SeatReturned || !t.Refunded && !t.moved && o.state != holdfast.OrderCancelled)
+		return t.Seat == seat && (!t.SeatReturned || !t.Refunded && !t.exchanged && o.state != holdfast.OrderCancelled)
 	})
 }
 
@@ -103,6 +103,14 @@ func (m *model) makeOrder(h *modelHold, o *modelOrder, bill modelBill) {
 	h.state = holdfast.HoldSold
 	h.deadline = 0
 	m.book(o, holdfast.LedgerSale, o.remaining)
+	due := o.remaining
+	for _, c := range o.credits {
+		due -= c.got
+	}
+	method := map[holdfast.SaleKind]holdfast.PaymentMethod{holdfast.SoldForCash: holdfast.InCash, holdfast.SoldByCard: holdfast.ByCard}[o.kind]
+	if due > 0 && !o.invoiced && (o.kind != holdfast.SoldByPayment || !e.takesPayments()) {
+		m.addPayment(o, holdfast.OrderPayment{Method: cmp.Or(method, holdfast.External), AmountMinor: due})
+	}
 	e.orders = append(e.orders, h)
 	if o.kind == holdfast.SoldByPayment {
 		e.paidWith[o.ref] = true
@@ -133,11 +141,10 @@ func (m *model) captureFailed(p *modelPayment) {
 	h := p.order
 	o := p.order.order
 	p.order = nil
-	p.ledger.Owed = 0
+	setState(p.refunded, holdfast.RefundIsVoid, nil)
 	o.payment = nil
 	o.state = holdfast.OrderUnpaid
 	o.kept = nil
-	o.unsentTickets = nil
 	m.book(o, holdfast.LedgerCaptureFailed, p.total)
 	if len(o.openTickets()) == 0 {
 		o.state = holdfast.OrderRefunded
@@ -218,9 +225,31 @@ func (m *model) mailOrder(e *modelEvent, c *command.MailOrder) holdfast.Outcome 
 	case !h.hasAddress() && !given:
 		return holdfast.OrderWithoutMail
 	}
+	var alsoMailed []*modelHold
+	if old := h.order.mail; given && old != c.MailHash {
+		m.changeAddress(h, c.MailHash)
+		if old != (holdfast.MailHash{}) {
+			m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, order: h, reason: holdfast.NotificationAddressChanged})
+		}
+		for _, other := range filter(h.order.linked, func(other *modelHold) bool { return other.order.mail == old }) {
+			m.changeAddress(other, c.MailHash)
+			if len(other.order.openTickets()) > 0 {
+				alsoMailed = append(alsoMailed, other)
+			}
+		}
+	}
+	for _, mailed := range append(alsoMailed, h) {
+		m.mailAgain(mailed)
+	}
+	return holdfast.OK
+}
+
+func (m *model) changeAddress(h *modelHold, mail holdfast.MailHash) {
 	o := h.order
-	corrected := given && h.hasAddress() && o.mail != c.MailHash
-	if corrected {
+	if o.pending != nil {
+		m.endHold(o.pending, holdfast.HoldReleased)
+	}
+	if h.hasAddress() {
 		o.corrections++
 		own := filter(o.tickets, func(t *modelTicket) bool { return t.Holder.IsZero() })
 		for _, t := range own {
@@ -228,20 +257,20 @@ func (m *model) mailOrder(e *modelEvent, c *command.MailOrder) holdfast.Outcome 
 		}
 		h.endOffers(own)
 	}
-	if given && o.mail != c.MailHash {
-		m.callWebhook(h, modelEffect{reason: holdfast.NotificationAddressChanged})
-	}
-	if corrected {
-		m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, order: h, reason: holdfast.NotificationAddressChanged})
-	}
-	o.mail = cmp.Or(c.MailHash, o.mail)
+	m.callWebhook(h, modelEffect{reason: holdfast.NotificationAddressChanged})
+	o.mail = mail
+}
+
+func (m *model) mailAgain(h *modelHold) {
+	e := h.event
+	o := h.order
 	reason := holdfast.NotificationPaid
 	switch {
 	case e.isCancelled():
 		reason = holdfast.NotificationEventCancelled
 	case o.payment.isChargedBack():
 		reason = holdfast.NotificationDisputeLost
-	case h.payer().order.payment.suspends():
+	case h.isSuspended():
 		reason = holdfast.NotificationDisputed
 	case o.state == holdfast.OrderPaid && o.invoiceDue() > 0:
 		reason = holdfast.NotificationInvoiced
@@ -249,11 +278,12 @@ func (m *model) mailOrder(e *modelEvent, c *command.MailOrder) holdfast.Outcome 
 		reason = holdfast.NotificationUnpaid
 	case o.state == holdfast.OrderRefunded:
 		reason = holdfast.NotificationRefunded
+	case o.state == holdfast.OrderExchanged:
+		reason = holdfast.NotificationExchanged
 	case o.state == holdfast.OrderCancelled:
 		reason = holdfast.NotificationCancelled
 	}
 	m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, order: h, reason: reason})
-	return holdfast.OK
 }
 
 func (m *model) reseatOrder(e *modelEvent, c *command.ReseatOrder) holdfast.Outcome {
@@ -275,6 +305,9 @@ func (m *model) reseatOrder(e *modelEvent, c *command.ReseatOrder) holdfast.Outc
 			return holdfast.SeatNotInOrder
 		}
 		tickets = append(tickets, t)
+	}
+	if !slices.EqualFunc(c.From, c.To, func(a, b holdfast.SeatIndex) bool { return e.daysOf(a) == e.daysOf(b) }) {
+		return holdfast.ReseatChangesDays
 	}
 	if len(e.takenDestinations(c)) > 0 {
 		return holdfast.SeatTaken

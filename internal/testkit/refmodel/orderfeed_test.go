@@ -52,9 +52,9 @@ func (r *feedReader) catchUp(t *dice, m *fsm.Machine) {
 // fedFields returns the fields whose changes the feed promises.
 func fedFields(o *holdfast.Order) string {
 	text := fmt.Sprint(o.State, o.SaleKind, o.Payment, o.Amount, o.Ledger, o.Disputed, o.MailHash, o.TicketVersion,
-		len(o.Entries), len(o.ManualRefunds))
-	for _, r := range o.FailedRefunds {
-		text += fmt.Sprint(" ", r.AmountMinor)
+		len(o.Entries), o.Status, o.Balance, len(o.Payments), len(o.Links))
+	for _, r := range o.Refunds {
+		text += fmt.Sprint(" ", r.AmountMinor, r.State)
 	}
 	for _, t := range o.Tickets {
 		text += fmt.Sprint(" ", t.Seat, t.Status, t.Version, t.SeatReturned)

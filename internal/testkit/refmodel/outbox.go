@@ -30,6 +30,7 @@ type modelEffect struct {
 	reason   holdfast.NotificationReason
 	amount   int64
 	tickets  []holdfast.TicketNumber
+	refund   uint16
 	urgent   bool // seats wait for it
 
 	dead      bool // dead-lettered
@@ -145,6 +146,9 @@ func (m *model) ackEffect(e *modelEvent, c *command.AckEffect) holdfast.Outcome 
 		m.keepOffer(x)
 	}
 	if isRefund(x) {
+		if e.effect(x.id) != nil {
+			m.failIfDisconnected(x)
+		}
 		m.payOut(p)
 	}
 	return holdfast.OK
@@ -153,7 +157,7 @@ func (m *model) ackEffect(e *modelEvent, c *command.AckEffect) holdfast.Outcome 
 // tryAgain schedules the effect's next try, in at least a second and at most an hour, unless it is given up.
 func (m *model) tryAgain(x *modelEffect, after time.Duration, giveUp bool) {
 	if giveUp {
-		m.deadLetter(x)
+		m.giveUp(x)
 		return
 	}
 	x.dead = false
@@ -172,14 +176,9 @@ func (m *model) effectDone(x *modelEffect) {
 	case holdfast.EffectVoid:
 		m.endPayment(p, holdfast.PaymentVoided)
 	case holdfast.EffectRefund:
-		p.ledger.Owed = p.ledger.Owed - x.amount
-		p.ledger.Refunded = p.ledger.Refunded + x.amount
-		if p.order != nil {
-			m.notifyBuyer(p.order, modelEffect{
-				reason:  holdfast.NotificationRefunded,
-				amount:  x.amount,
-				tickets: x.tickets,
-			})
+		for _, r := range x.refunds() {
+			m.paidOut(r, holdfast.Online, "")
+			m.tellOfRefund(r, holdfast.NotificationRefunded, true)
 		}
 		m.refundEnded(p)
 	}
@@ -197,9 +196,10 @@ func (m *model) effectFailed(x *modelEffect, c *command.AckEffect) {
 	case x.kind == holdfast.EffectVoid && c.Amount.AmountMinor > 0: // the buyer had been charged
 		p.traits[holdfast.Card] = cmp.Or(c.Card, p.traits[holdfast.Card])
 		h := m.waitingHold(p)
-		if h != nil && p.state == holdfast.PaymentBegun && c.Amount.AmountMinor == p.total && m.checkPersonOf(h, p.traits) == holdfast.OK {
+		switch inTime := h != nil && p.state == holdfast.PaymentBegun && c.Amount.AmountMinor == p.total; {
+		case inTime && h.change == nil && m.checkPersonOf(h, p.traits) == holdfast.OK:
 			m.sellPaid(h, p)
-		} else {
+		case !inTime || h.change == nil || m.completePaidChange(h, p) != holdfast.OK:
 			m.capturedWithoutOrder(p, c.Amount.AmountMinor)
 		}
 	case isRefund(x) && p.ledger.ChargebackLoss > 0: // the bank has given the buyer this money already
@@ -207,13 +207,9 @@ func (m *model) effectFailed(x *modelEffect, c *command.AckEffect) {
 		dropEffect(x)
 		m.refundEnded(p)
 	default:
-		if isRefund(x) && !x.dead {
-			m.bookFor(p, holdfast.LedgerRefundFailed, x.amount)
-			m.callWebhook(p.order, modelEffect{reason: holdfast.NotificationRefundFailed})
-		}
 		x.tries = x.tries + 1
 		x.code = c.ErrorCode
-		m.deadLetter(x)
+		m.giveUp(x)
 	}
 }
 
@@ -224,30 +220,20 @@ func (m *model) retryEffect(e *modelEvent, c *command.RetryEffect) holdfast.Outc
 		return holdfast.EffectNotFound
 	case x.payment.isDisputed():
 		return holdfast.OrderDisputed
+	case isRefund(x) && m.lacksAccount(e):
+		return holdfast.AccountDisconnected
 	}
-	m.revive(x)
-	if isRefund(x) {
-		m.callWebhook(x.order, modelEffect{reason: holdfast.NotificationRefundRetried})
-	}
+	m.retry(x)
 	return holdfast.OK
 }
 
-func (m *model) markRefunded(e *modelEvent, c *command.MarkRefunded) holdfast.Outcome {
-	x := e.effect(c.Effect)
-	switch {
-	case x == nil || !isRefund(x):
-		return holdfast.EffectNotFound
-	case x.payment.isDisputed():
-		return holdfast.OrderDisputed
-	case !x.dead:
-		return holdfast.RefundPending
+func (m *model) retry(x *modelEffect) {
+	m.revive(x)
+	if isRefund(x) {
+		for _, r := range x.refunds() {
+			m.tellOfRefund(r, holdfast.NotificationRefundRetried, false)
+		}
 	}
-	x.payment.ledger.ManuallyRefunded += x.amount
-	if x.payment.order != nil {
-		m.noteManualRefund(x.payment.order.order, x.amount, c.Reference, cmp.Or(c.Way, holdfast.ByTransfer))
-	}
-	m.effectDone(x)
-	return holdfast.OK
 }
 
 func (m *model) setRestoreEpoch(_ *modelEvent, c *command.SetRestoreEpoch) holdfast.Outcome {
@@ -308,7 +294,7 @@ func (m *model) deleteOldRecords(e *modelEvent) {
 		return x.payment == nil && x.dead && x.deadlineMs+keepEndedMs <= m.wallMs
 	})
 	e.payments = slices.DeleteFunc(e.payments, func(p *modelPayment) bool {
-		if p.endedMs == 0 || p.endedMs+keepEndedMs > m.wallMs || p.current != nil || p.ledger.ManuallyRefunded > 0 {
+		if p.endedMs == 0 || p.endedMs+keepEndedMs > m.wallMs || p.current != nil || p.books().ManuallyRefunded > 0 {
 			return false
 		}
 		h := m.holds[p.hold]

@@ -23,6 +23,7 @@ const (
 		wish_unmet seat_orphaned extra_unavailable wheelchair_limit companion_alone `
 	ofQueue  = ofEvent + " queue_not_open queue_ended "
 	ofPerson = " buyer_banned mailbox_over_limit "
+	ofChange = " order_unknown seat_not_in_order order_not_paid ticket_not_valid ticket_used change_not_allowed "
 	ofTicket = ofEvent + " order_unknown seat_not_in_order ticket_not_valid "
 )
 
@@ -30,39 +31,43 @@ const (
 // others.
 var possibleOutcomes = map[string]string{
 	"hold":            ofEvent + ofSeats + "buyer_has_hold buyer_cooling_down",
-	"swap":            ofOwnHold + ofSeats,
+	"swap":            ofOwnHold + ofSeats + "change_not_allowed",
 	"set_price_types": ofOwnHold + "event_changed selection_invalid seat_restricted price_type_limit",
 	"extend":          ofOwnHold + "hold_not_extendable",
 	"release":         ofOwnHold,
 
 	"staff_hold": ofOwnHold + notOnSale + `event_changed selection_invalid seat_restricted seat_sold seat_in_payment
-		seat_held not_enough sold_out extra_unavailable hall_sealed`,
-	"mark_invoice_paid": ofEvent + "order_unknown invoice_not_open",
-	"cancel_invoice":    ofEvent + "order_unknown invoice_not_open ticket_used",
+		seat_held not_enough sold_out extra_unavailable hall_sealed` + ofChange,
+	"record_payment":  ofEvent + "order_unknown invoice_not_open amount_mismatch ledger_full",
+	"correct_payment": ofEvent + "order_unknown payment_fixed ledger_full",
+	"cancel_invoice":  ofEvent + "order_unknown invoice_not_open ticket_used",
 
 	"begin_payment": ofOwnHold + `event_closed attempt_stale amount_mismatch payments_paused attempt_over
-		attempts_exhausted amount_too_small promo_unknown promo_used_up` + ofPerson + "card_over_limit",
+		attempts_exhausted amount_too_small promo_unknown promo_used_up` + ofPerson + "card_over_limit change_not_allowed ticket_not_valid ticket_used buyer_over_limit",
 	"cancel_payment": ofHold + "hold_not_yours hold_already_sold",
 	"attach_payment": ofEvent + "payment_reused payment_unknown",
 	"fail_payment":   ofEvent + "payment_reused payment_unknown payment_in_use",
 	"sell": ofHold + `hold_in_payment hold_already_sold attempt_stale amount_mismatch payment_reused payment_required
-		attempt_over promo_unknown promo_used_up payment_account_mismatch invoice_refused` + ofPerson + "card_over_limit",
+		attempt_over promo_unknown promo_used_up payment_account_mismatch invoice_refused` + ofPerson + "card_over_limit change_not_allowed ticket_not_valid ticket_used buyer_over_limit",
 	"report_unmatched_payment": ofEvent + "amount_mismatch payment_reused payment_account_mismatch payment_in_use",
 	"dispute":                  ofEvent + "amount_mismatch payment_unknown order_not_paid disputes_full",
 	"report_refunds":           ofEvent + "amount_mismatch payment_unknown order_not_paid refund_pending ledger_full",
 
 	"ack_effect":        ofEvent + "amount_mismatch payment_reused payment_unknown effect_unknown",
-	"retry_effect":      ofEvent + "order_disputed effect_unknown",
-	"mark_refunded":     ofEvent + "order_disputed effect_unknown refund_pending",
+	"retry_effect":      ofEvent + "order_disputed effect_unknown account_disconnected",
+	"mark_refunded":     ofEvent + "order_disputed effect_unknown refund_pending order_unknown refund_unknown",
+	"set_account":       "event_moved",
 	"subscribe":         "event_moved",
 	"set_restore_epoch": "event_moved restore_epoch_stale",
 
-	"refund": ofEvent + `amount_mismatch order_unknown order_not_paid order_disputed seat_not_in_order refund_too_large
+	"refund": ofEvent + `amount_mismatch order_unknown order_not_paid order_disputed seat_not_in_order refund_owed refund_too_large
 		ledger_full ticket_used`,
 	"return_order": ofEvent + "order_unknown order_disputed return_not_allowed",
-	"reseat_order": ofEvent + "event_closed selection_invalid order_unknown seat_not_in_order seat_taken hall_sealed",
-	"move_tickets": ofOwnHold + `order_unknown order_not_paid seat_not_in_order ticket_not_valid ticket_used
-		move_not_allowed`,
+	"reseat_order": ofEvent + "event_closed selection_invalid order_unknown seat_not_in_order seat_taken hall_sealed reseat_changes_days",
+	"hold_change": ofEvent + notOnSale + ofChange + ofPerson + `event_changed ballot_only selection_invalid hold_too_large
+		buyer_over_limit card_over_limit seat_restricted seat_sold seat_in_payment seat_held not_enough sold_out seat_orphaned
+		extra_unavailable amount_too_small`,
+	"change_order":   ofOwnHold + "change_not_allowed ticket_not_valid ticket_used amount_mismatch payment_required",
 	"mail_order":     ofEvent + "order_unknown order_without_mail",
 	"put_person":     ofHold,
 	"correct_person": ofEvent + "order_unknown",

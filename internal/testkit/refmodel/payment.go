@@ -23,12 +23,13 @@ type modelPayment struct {
 	disputes  []*modelDispute
 	epoch     holdfast.RestoreEpoch
 
-	total  int64
-	bill   modelBill
-	promo  holdfast.PromoCode
-	mail   holdfast.MailHash
-	traits holdfast.Traits
-	ledger holdfast.Ledger // without Capturing, NetSales and RetainedFees, which follow from the order
+	total    int64
+	bill     modelBill
+	promo    holdfast.PromoCode
+	mail     holdfast.MailHash
+	traits   holdfast.Traits
+	ledger   holdfast.Ledger // only what does not follow from its order and its refunds: see books
+	refunded []*modelRefund
 
 	order   *modelHold
 	current *modelEffect // its outstanding effect; earlier refunds may still be at the bank, or have failed
@@ -115,7 +116,7 @@ func (m *model) beginPayment(e *modelEvent, c *command.BeginPayment) holdfast.Ou
 	if outcome != holdfast.OK || c.Attempt == h.attempt {
 		return outcome
 	}
-	if outcome := m.checkPersonOf(h, h.buyersTraits(c.Traits)); outcome != holdfast.OK && h.order == nil {
+	if outcome := m.checkPersonOf(h, h.buyersTraits(c.Traits)); outcome != holdfast.OK && h.order == nil && h.change == nil {
 		return outcome
 	}
 	if e.takesPayments() {
@@ -128,7 +129,7 @@ func (m *model) beginPayment(e *modelEvent, c *command.BeginPayment) holdfast.Ou
 			p.promo = c.Promo
 			h.usesPromo = c.Promo
 		}
-		if p.capture == holdfast.CaptureAutomatic {
+		if p.capture == holdfast.CaptureAutomatic && h.change == nil {
 			p.wanted = h.clone()
 		}
 		e.payments = append(e.payments, p)
@@ -155,6 +156,15 @@ func (m *model) checkAttempt(h *modelHold, c *command.BeginPayment) holdfast.Out
 	again := c.Attempt == h.attempt
 	promo, promoKnown := e.promo(c.Promo)
 	due := h.due(c.Promo)
+	refusedChange := holdfast.OK
+	if h.change != nil {
+		price, outcome := m.priceBuyersChange(h)
+		due = price.difference()
+		refusedChange = outcome
+		if outcome == holdfast.OK && (due <= 0 || c.Capture != holdfast.CaptureAutomatic || c.Promo != holdfast.PromoCode{}) {
+			refusedChange = holdfast.ChangeNotAllowed
+		}
+	}
 	if again && p != nil {
 		due = p.total
 	}
@@ -169,12 +179,12 @@ func (m *model) checkAttempt(h *modelHold, c *command.BeginPayment) holdfast.Out
 		return holdfast.HoldAlreadySold
 	case !again && c.Attempt != h.attempt+1:
 		return holdfast.AttemptStale
-	case !e.takesPayments() && (due == 0 || c.Amount != e.money(due)):
+	case !e.takesPayments() && (h.seatsPrice() == 0 || c.Amount != e.money(h.seatsPrice())):
 		return holdfast.AmountMismatch
 	case !e.takesPayments() && again && h.state == holdfast.HoldHeld:
 		return holdfast.AttemptOver
-	case !e.takesPayments():
-		return holdfast.OK
+	case refusedChange != holdfast.OK, !e.takesPayments():
+		return refusedChange
 	case (promoKnown || again) && c.Amount != e.money(due):
 		return holdfast.AmountMismatch
 	case m.suspended:
@@ -348,6 +358,9 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 		}
 		return holdfast.HoldAlreadySold
 	}
+	if h.change != nil {
+		return m.sellChange(h, c)
+	}
 	if outcome := m.checkSale(h, c); outcome != holdfast.OK {
 		return outcome
 	}
@@ -375,7 +388,7 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 	default:
 		h.usesPromo = c.Promo
 		m.makeOrder(h, &modelOrder{kind: c.SaleKind, ref: c.Payment, promo: c.Promo, mail: c.MailHash,
-			traits: traits, onCredit: c.InvoiceOpen}, h.saleBill(c))
+			traits: traits, invoiced: c.InvoiceOpen}, h.saleBill(c))
 	}
 	m.ticketsIssued(h)
 	return holdfast.OK
@@ -519,6 +532,6 @@ func (m *model) capturedWithoutOrder(p *modelPayment, amount int64) {
 	if !p.unmatched {
 		m.dropUnneededPerson(p.event, p.hold)
 	}
-	p.ledger.Owed = amount
+	m.addRefund(p, nil, amount)
 	m.payOut(p)
 }

@@ -24,6 +24,12 @@ func (m *model) correctPerson(e *modelEvent, c *command.CorrectPerson) holdfast.
 	}
 	e.persons[c.Order.Hold()] = c.Ciphertext
 	m.callWebhook(m.findOrder(e, c.Order), modelEffect{reason: holdfast.NotificationDetailsChanged})
+	for _, h := range m.findOrder(e, c.Order).order.linked {
+		if at := slices.IndexFunc(c.Linked, func(p command.LinkedPerson) bool { return p.Order == h.id.Order() }); at >= 0 {
+			h.event.persons[h.id] = c.Linked[at].Ciphertext
+			m.callWebhook(h, modelEffect{reason: holdfast.NotificationDetailsChanged})
+		}
+	}
 	if c.Mail {
 		m.mailOrder(e, &command.MailOrder{Header: c.Header, Order: c.Order, MailHash: c.MailHash})
 	}

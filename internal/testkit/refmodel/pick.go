@@ -58,6 +58,7 @@ type seatRequest struct {
 	allocation holdfast.AllocationIndex
 	selections []command.SeatSelection
 	ownSeats   []holdfast.SeatIndex     // for a Swap, the seats that the hold has now
+	replaced   []holdfast.SeatIndex     // for a change, the seats that it gives up on this date
 	released   bool                     // take only accessible seats that are on general sale
 	noOrphans  bool                     // avoid leaving single free seats (the event's NoOrphans rule)
 	byStaff    bool                     // named seats may be in any allocation

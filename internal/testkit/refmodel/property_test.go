@@ -28,7 +28,7 @@ func TestMachineAgainstTheModel(t *testing.T) {
 	t.Run("directed offload", func(t *testing.T) { directedOffload(newDice(t, 0), reached) })
 	t.Run("directed house seat", func(t *testing.T) { directedHouseSeat(newDice(t, 0), reached) })
 	t.Run("directed scans", func(t *testing.T) { directedScans(newDice(t, 0), reached) })
-	t.Run("directed show", func(t *testing.T) { directedShow(newDice(t, 0), reached) })
+	t.Run("directed changes", func(t *testing.T) { directedChanges(newDice(t, 0), reached) })
 	t.Run("directed handovers", func(t *testing.T) { directedHandovers(newDice(t, 0), reached) })
 	t.Run("directed ballot", func(t *testing.T) { directedBallot(newDice(t, 0), reached) })
 	t.Run("directed ballot move", func(t *testing.T) { directedBallotMove(newDice(t, 0), reached) })

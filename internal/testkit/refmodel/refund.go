@@ -1,7 +1,6 @@
 package refmodel
 
 import (
-	"cmp"
 	"math"
 	"slices"
 
@@ -21,77 +20,43 @@ func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
 	case h == nil:
 		return holdfast.OrderUnknown
 	}
-	own, ok := h.order.ticketsNamedBy(c)
-	holder := h
-	h = h.payer()
-	fresh := paidTickets(own)
+	tickets, ok := h.order.ticketsNamedBy(c)
 	o := h.order
-	atCounter := map[holdfast.SaleKind]holdfast.PaymentWay{holdfast.SoldForCash: holdfast.InCash,
-		holdfast.SoldByCard: holdfast.ByCard}[o.kind]
-	byHand := c.ManualReference != "" || c.Way != 0 || atCounter != 0 || o.invoicePaidBy != 0
-	way := cmp.Or(c.Way, atCounter, o.invoicePaidBy, holdfast.ByTransfer)
 	switch {
-	case o.state == holdfast.OrderCancelled, o.state == holdfast.OrderUnpaid && (amount > 0 || byHand),
-		o.state == holdfast.OrderCapturing && byHand, o.invoiceDue() > 0 && byHand:
+	case o.state == holdfast.OrderCancelled, o.state == holdfast.OrderUnpaid && (amount > 0 || c.IsManual()),
+		c.IsManual() && (o.state == holdfast.OrderCapturing || o.invoiceDue() > 0 && len(h.funds()) == 0):
 		return holdfast.OrderNotPaid
-	case o.payment.isDisputed():
+	case h.refundsWait():
 		return holdfast.OrderDisputed
 	case !ok:
 		return holdfast.SeatNotInOrder
-	case amount > o.remaining+o.kept.sum():
+	case amount > o.worth():
 		return holdfast.RefundTooLarge
-	case amount > 0 && len(fresh) == 0 && o.ledgerIsFull():
+	case amount > 0 && len(tickets) == 0 && o.ledgerIsFull():
 		return holdfast.LedgerFull
-	case slices.ContainsFunc(own, (*modelTicket).isUsed) && !c.EvenIfUsed:
+	case c.IsManual() && amount == 0 && !slices.ContainsFunc(tickets, func(t *modelTicket) bool {
+		return slices.Contains(o.openTickets(), t)
+	}) && slices.ContainsFunc(o.refunds, func(r *modelRefund) bool { return r.view().State.CanBePaidOut() }):
+		return holdfast.RefundOwed
+	case slices.ContainsFunc(tickets, (*modelTicket).isUsed) && !c.EvenIfUsed:
 		return holdfast.TicketUsed
 	}
-	toBlock := filter(holder.order.tickets, func(t *modelTicket) bool {
-		return slices.Contains(own, t) && !t.SeatReturned && (t.Inside || !c.ReturnSeats)
+	toBlock := filter(o.tickets, func(t *modelTicket) bool {
+		return slices.Contains(tickets, t) && !t.SeatReturned && (t.Inside || !c.ReturnSeats)
 	})
-	wholeOrder := !c.NoTickets && len(c.Seats) == 0 && (holder == h || len(own) == 0)
-	gets := m.refundTickets(h, fresh, amount, c.Reason == holdfast.RefundBuyer && e.spec.PaymentRules.KeepFees)
-	total := gets
-	paidFor := numbersOf(fresh)
-	if byHand && (wholeOrder || c.NoTickets && amount == 0) && o.dueByHand > 0 {
-		total = total + o.dueByHand
-		paidFor = slices.Sorted(slices.Values(append(paidFor, o.unsentTickets...)))
-		o.dueByHand = 0
-		o.unsentTickets = nil
-		for _, x := range o.moves {
-			x.to.order.payerOwes = false
-		}
-	}
-	if byHand && total > 0 {
-		if o.payment != nil {
-			o.payment.ledger.Refunded += total
-			o.payment.ledger.ManuallyRefunded += total
-		}
-		m.noteManualRefund(o, total, cmp.Or(c.ManualReference, way.String()), way)
-		m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationRefunded, amount: total, tickets: paidFor})
-	} else {
-		o.owe(gets, fresh)
-		m.tellOfVoidTickets(h, fresh, gets)
-	}
-	m.voidMoved(holder, own)
-	m.returnSeats(holder, own)
-	m.afterRefund(h)
+	m.refundBy(h, refundTerms{tickets: tickets, amount: amount, most: math.MaxInt64, returnsSeats: true, tells: true,
+		keepFees: c.Reason == holdfast.RefundBuyer && e.spec.PaymentRules.KeepFees,
+		how:      modelPayout{byStaff: true, manual: c.IsManual(), method: c.Method, reference: c.ManualReference}})
 	for _, t := range toBlock {
 		e.setUnits([]holdfast.SeatIndex{t.Seat}, nil, holdfast.Blocked)
 	}
 	return holdfast.OK
 }
 
-// tellOfVoidTickets notifies of a refund at once, unless a refund at the provider will do so.
-func (m *model) tellOfVoidTickets(h *modelHold, tickets []*modelTicket, gets int64) {
-	if o := h.order; (len(tickets) > 0 || gets > 0) && o.state != holdfast.OrderUnpaid && (gets == 0 || o.payment == nil) {
-		m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationRefunded, tickets: numbersOf(tickets)})
-	}
-}
-
 // ticketsNamedBy returns the tickets that a refund is about.
 func (o *modelOrder) ticketsNamedBy(c *command.Refund) (tickets []*modelTicket, ok bool) {
 	if len(c.Seats) == 0 && !c.NoTickets {
-		return o.ownTickets(), true
+		return o.openTickets(), true
 	}
 	for _, seat := range c.Seats {
 		t := o.ticketFor(seat)
@@ -103,93 +68,98 @@ func (o *modelOrder) ticketsNamedBy(c *command.Refund) (tickets []*modelTicket, 
 	return tickets, true
 }
 
-// refundTickets refunds open tickets, an amount, or both, and returns what the buyer gets.
-func (m *model) refundTickets(h *modelHold, tickets []*modelTicket, amount int64, keepFees bool) (gets int64) {
-	return m.refundAtMost(h, tickets, amount, keepFees, math.MaxInt64)
+// refundTerms describes a refund of open tickets, of an amount, or of both.
+type refundTerms struct {
+	tickets      []*modelTicket
+	amount, most int64 // the buyer gets no more than most
+	keepFees     bool
+	how          modelPayout
+	returnsSeats bool
+	tells        bool // the buyer hears of it even if no money is on its way
 }
 
-// refundAtMost is refundTickets with a limit on what the buyer gets.
-func (m *model) refundAtMost(h *modelHold, tickets []*modelTicket, amount int64, keepFees bool, most int64) (gets int64) {
+func (m *model) refundBy(h *modelHold, terms refundTerms) {
 	o := h.order
-	granted := func() {
-		m.callWebhook(h, modelEffect{reason: holdfast.NotificationRefundGranted, tickets: numbersOf(tickets), amount: gets})
+	tickets := terms.tickets
+	if len(tickets) == 0 && terms.amount == 0 {
+		m.afterRefund(h)
+		return
 	}
 	if !h.event.isCancelled() {
 		m.tellHolders(h, tickets, holdfast.NotificationRefunded)
 	}
-	last := len(tickets) > 0 && len(tickets) == len(o.openTickets())
-	_, lines, fees := o.lines(tickets, last)
+	funds := h.funds()
+	due := o.invoiceDue()
+	isPaid := o.state != holdfast.OrderUnpaid
+	gets := m.lowerByRefund(h, terms)
+	refunds := m.grant(h, firstOf(funds, max(gets-due, 0)), tickets, terms.how)
+	granted := modelEffect{reason: holdfast.NotificationRefundGranted, tickets: numbersOf(tickets), amount: gets}
+	if len(refunds) > 0 {
+		granted.refund = refunds[0].Number
+	}
+	m.callWebhook(h, granted)
+	if terms.returnsSeats {
+		m.returnSeats(h, tickets)
+	}
+	m.afterRefund(h)
+	m.send(refunds)
+	moves := func(r *modelRefund) bool { return r.payment != nil || r.State == holdfast.RefundIsPaid }
+	if terms.tells && isPaid && !slices.ContainsFunc(refunds, moves) {
+		m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationRefunded, tickets: numbersOf(tickets)})
+	}
+}
+
+// lowerByRefund books a refund, and returns what the buyer gets.
+func (m *model) lowerByRefund(h *modelHold, terms refundTerms) (gets int64) {
+	o := h.order
+	_, lines, fees := o.lines(terms.tickets, len(terms.tickets) == len(o.openTickets()))
 	value := min(lines.sum(), o.remaining)
 	o.remaining -= value
-	for _, t := range tickets {
+	for _, t := range terms.tickets {
 		t.Refunded = true
 		t.withEvent = h.event.isCancelled()
 	}
 	var keep byRate
 	switch {
-	case len(tickets) == 0 && amount == 0:
-		return 0
 	case o.state == holdfast.OrderUnpaid:
-		granted()
 		return 0
-	case amount > value:
-		o.remaining -= o.takeKept(amount - value)
-	case amount > 0:
-		keep = o.partOf(lines, value-amount)
-	case keepFees:
-		keep = o.partOf(fees, min(value, fees.sum()))
+	case terms.amount > value:
+		o.remaining -= o.takeKept(terms.amount - value)
+	case terms.amount > 0:
+		keep = o.partOf(lines, value-terms.amount, feesFirst)
+	case terms.keepFees:
+		keep = o.partOf(fees, min(value, fees.sum()), feesFirst)
 	}
-	if value-keep.sum() > most {
-		keep = o.partOf(lines, value-most)
+	if value-keep.sum() > terms.most {
+		keep = o.partOf(lines, value-terms.most, feesFirst)
 	}
-	for bps, part := range keep {
-		o.kept.add(bps, part.sum, part.tax)
-	}
-	gets = max(amount, value-keep.sum())
+	o.kept.addAll(keep, +1)
+	gets = max(terms.amount, value-keep.sum())
 	m.book(o, holdfast.LedgerRefund, gets)
-	granted()
 	return gets
 }
 
-// owe notes that the provider must refund an amount for tickets, if it has the order's money.
-func (o *modelOrder) owe(amount int64, tickets []*modelTicket) {
-	if o.payment != nil && amount > 0 {
-		o.payment.ledger.Owed += amount
-		o.unsentTickets = append(o.unsentTickets, numbersOf(tickets)...)
-	}
-}
-
-// afterRefund updates the order's state, and asks the provider for what is owed.
+// afterRefund updates the state of an order that has lost tickets.
 func (m *model) afterRefund(h *modelHold) {
 	o := h.order
 	if o.state == holdfast.OrderUnpaid { // an attempt in progress is for the old amount
 		m.abandonAttempt(h)
 	}
-	if len(o.openTickets()) == 0 && o.state != holdfast.OrderCapturing {
-		o.state = holdfast.OrderRefunded
-		h.deadline = 0
+	if len(o.openTickets()) > 0 || o.state == holdfast.OrderCapturing {
+		return
 	}
-	if o.payment != nil {
-		m.payOut(o.payment)
+	o.state = holdfast.OrderRefunded
+	h.deadline = 0
+	if slices.ContainsFunc(o.tickets, func(t *modelTicket) bool { return t.exchanged }) {
+		o.state = holdfast.OrderExchanged
 	}
-}
-
-// refundInFull refunds open tickets, with their fees.
-func (m *model) refundInFull(h *modelHold, tickets []*modelTicket) (gets int64) {
-	gets = m.refundTickets(h, tickets, 0, false)
-	h.order.owe(gets, tickets)
-	return gets
-}
-
-func (m *model) noteManualRefund(o *modelOrder, amount int64, reference string, way holdfast.PaymentWay) {
-	o.manualRefunds = append(o.manualRefunds,
-		holdfast.ManualRefund{At: holdfast.WallTime(m.wallMs), AmountMinor: amount, Reference: reference, Way: way})
 }
 
 // modelDispute is one dispute of a payment.
 type modelDispute struct {
 	holdfast.Dispute
 	credit int64 // what its chargeback has taken from the value of the order's tickets
+	linked int64 // and from linked orders
 }
 
 // anyDispute reports whether one of the payment's disputes is in one of the states. p may be nil.
@@ -213,36 +183,16 @@ func (p *modelPayment) isDisputed() bool {
 func (p *modelPayment) isChargedBack() bool { return p.anyDispute(holdfast.DisputeLost) }
 
 func (p *modelPayment) refundedByProvider() int64 {
-	return p.ledger.Refunded - p.ledger.ManuallyRefunded
-}
-
-// refunds returns the payment's refunds that are in the outbox.
-func (p *modelPayment) refunds() []*modelEffect {
-	return filter(p.event.effects, func(x *modelEffect) bool { return x.payment == p && isRefund(x) })
-}
-
-// unsent returns what is owed to the buyer and is in no effect yet.
-func (p *modelPayment) unsent() int64 {
-	rest := p.ledger.Owed
-	for _, x := range p.refunds() {
-		rest -= x.amount
-	}
-	return rest
+	return sumOf(p.atProvider(holdfast.RefundIsPaid, nil))
 }
 
 // payOut adds an effect for what is owed, once the money is captured and the provider has answered the last refund.
 func (m *model) payOut(p *modelPayment) {
 	waits := p.current != nil && !p.current.dead && p.current.deadlineMs == 0
-	if p.state != holdfast.PaymentCaptured || p.isDisputed() || waits || p.unsent() <= 0 {
-		return
-	}
-	p.current = nil // it stays in the outbox
-	amount := p.unsent()
-	refund := m.startEffect(p, holdfast.EffectRefund)
-	refund.amount = amount
-	if p.order != nil {
-		refund.tickets = slices.Sorted(slices.Values(p.order.order.unsentTickets))
-		p.order.order.unsentTickets = nil
+	unsent := p.atProvider(holdfast.RefundIsDue, nil)
+	if p.state == holdfast.PaymentCaptured && !p.isDisputed() && !waits && len(unsent) > 0 {
+		p.current = nil // it stays in the outbox
+		m.failIfDisconnected(m.sendInOneEffect(p, unsent))
 	}
 }
 
@@ -254,7 +204,7 @@ func (m *model) refundEnded(p *modelPayment) {
 
 // closeIfReturned ends a payment without an order when nothing of it is owed.
 func (m *model) closeIfReturned(p *modelPayment) {
-	if p.order == nil && p.ledger.Owed == 0 && p.state == holdfast.PaymentCaptured {
+	if p.order == nil && p.books().Owed == 0 && p.state == holdfast.PaymentCaptured {
 		p.state = holdfast.PaymentReturned
 		p.endedMs = m.wallMs
 	}
@@ -263,37 +213,44 @@ func (m *model) closeIfReturned(p *modelPayment) {
 // settleByChargeback sets the amount of a refused refund against what the bank has taken too much.
 func (m *model) settleByChargeback(p *modelPayment, x *modelEffect) {
 	covered := min(x.amount, p.ledger.ChargebackLoss)
-	p.ledger.Owed = p.ledger.Owed - covered
-	p.ledger.ChargebackLoss = p.ledger.ChargebackLoss - covered
-	if p.order != nil && covered < x.amount { // the refund of the rest is for the same tickets
-		p.order.order.unsentTickets = append(p.order.order.unsentTickets, x.tickets...)
-	}
+	p.ledger.ChargebackLoss -= covered
+	setState(m.latest(x.refunds(), covered), holdfast.RefundIsOffset, nil)
+	setState(x.refunds(), holdfast.RefundIsDue, nil)
 }
 
-// deduct accounts for money that went back to the buyer without the shard's request. It returns what the order's
-// tickets have lost in value.
-func (m *model) deduct(p *modelPayment, kind holdfast.LedgerEntryKind, amount int64) (credit int64) {
+// deduct accounts for money that went back to the buyer without the shard's request. It returns what the tickets of the
+// payment's order have lost in value, and what each linked order has.
+func (m *model) deduct(p *modelPayment, kind holdfast.LedgerEntryKind, amount int64) (credit int64, linked map[*modelHold]int64) {
+	lower := func(o *modelOrder, by, booked int64) (credit int64) {
+		credit = min(by, o.remaining)
+		o.remaining -= credit
+		if kind == holdfast.LedgerChargeback {
+			o.lostFees.addAll(o.partOf(o.kept, by-credit, priceFirst), +1)
+		}
+		o.takeKept(by - credit)
+		m.book(o, kind, booked)
+		return credit
+	}
 	rest := amount
 	if p.order != nil {
-		o := p.order.order
-		credit = min(amount, o.remaining)
-		o.remaining = o.remaining - credit
-		if kind == holdfast.LedgerChargeback {
-			for bps, part := range o.partOf(o.kept, min(amount-credit, o.kept.sum())) {
-				o.lostFees.add(bps, part.sum, part.tax)
-			}
+		own := min(rest, p.order.ownFund())
+		rest -= own
+		credit = lower(p.order.order, own, amount)
+	}
+	linked = map[*modelHold]int64{}
+	for _, h := range p.paidFor() {
+		c := h.order.creditOf(p.order)
+		if linked[h] = min(rest, c.has); linked[h] > 0 {
+			c.has -= linked[h]
+			rest -= linked[h]
+			lower(h.order, linked[h], linked[h])
 		}
-		rest = o.takeKept(amount - credit)
 	}
-	notSent := min(rest, p.unsent())
-	p.ledger.Owed -= notSent
-	p.ledger.ChargebackLoss += rest - notSent
-	if p.order != nil && p.unsent() == 0 { // no later refund is for these tickets
-		p.order.order.unsentTickets = nil
-	}
-	m.bookFor(p, kind, amount)
+	unsent := m.latest(p.atProvider(holdfast.RefundIsDue, nil), rest)
+	setState(unsent, holdfast.RefundIsOffset, nil)
+	p.ledger.ChargebackLoss += rest - sumOf(unsent)
 	m.closeIfReturned(p)
-	return credit
+	return credit, linked
 }
 
 // reportedOn returns the event's payment that the provider reports a sum about, or the reason for a refusal. The sum may
@@ -349,6 +306,7 @@ func (m *model) dispute(e *modelEvent, c *command.Dispute) holdfast.Outcome {
 		m.deadLetter(p.current)
 	} else if p.current != nil && (refundsWaited || c.State == holdfast.DisputeLost) {
 		m.revive(p.current)
+		m.failIfDisconnected(p.current)
 	}
 	switch {
 	case steps == 0:
@@ -360,7 +318,12 @@ func (m *model) dispute(e *modelEvent, c *command.Dispute) holdfast.Outcome {
 		m.tellOfDispute(p, holdfast.NotificationDisputed, true)
 	case c.State == holdfast.DisputeLost:
 		p.ledger.ChargedBack += d.AmountMinor
-		d.credit = m.deduct(p, holdfast.LedgerChargeback, d.AmountMinor)
+		credit, linked := m.deduct(p, holdfast.LedgerChargeback, d.AmountMinor)
+		d.credit = credit
+		for h, amount := range linked {
+			d.linked += amount
+			h.order.creditOf(p.order).chargedBack += amount
+		}
 		m.tellOfDispute(p, holdfast.NotificationDisputeLost, true)
 	default:
 		if was.State == holdfast.DisputeLost {
@@ -380,28 +343,44 @@ func (m *model) dispute(e *modelEvent, c *command.Dispute) holdfast.Outcome {
 // reverseChargeback gives the money of a lost dispute to the tickets that are left, then to the organizer as far as it was
 // kept fees or a loss, and the rest to the buyer.
 func (m *model) reverseChargeback(p *modelPayment, lost modelDispute) {
-	p.ledger.ChargedBack -= lost.AmountMinor
-	rest := lost.AmountMinor
-	if p.order != nil {
-		o := p.order.order
+	restore := func(o *modelOrder, most, ofTickets, booked int64) int64 {
 		_, open, _ := o.lines(o.openTickets(), true)
-		back := min(lost.credit, open.sum()-o.remaining)
+		back := min(ofTickets, open.sum()-o.remaining)
 		o.remaining += back
-		rest -= back
-		for bps, part := range o.partOf(o.lostFees, min(rest, o.lostFees.sum())) {
-			o.lostFees.add(bps, -part.sum, -part.tax)
-			o.kept.add(bps, part.sum, part.tax)
-			rest -= part.sum
+		kept := o.partOf(o.lostFees, min(most-back, o.lostFees.sum()), feesFirst)
+		o.lostFees.addAll(kept, -1)
+		o.kept.addAll(kept, +1)
+		m.book(o, holdfast.LedgerChargebackReversed, booked)
+		return back + kept.sum()
+	}
+	p.ledger.ChargedBack -= lost.AmountMinor
+	rest := lost.AmountMinor - lost.linked
+	for _, h := range p.paidFor() {
+		c := h.order.creditOf(p.order)
+		if part := min(lost.linked, c.chargedBack); part > 0 {
+			lost.linked -= part
+			c.chargedBack -= part
+			restored := restore(h.order, part, part, part)
+			c.has += restored
+			if restored < part {
+				m.addRefund(p, h, part-restored)
+			}
 		}
+	}
+	if p.order != nil {
+		rest -= restore(p.order.order, rest, lost.credit, lost.AmountMinor)
 	}
 	loss := min(rest, p.ledger.ChargebackLoss)
 	p.ledger.ChargebackLoss -= loss
 	if owed := rest - loss; owed > 0 {
-		p.ledger.Owed += owed
+		again := m.latest(p.atProvider(holdfast.RefundIsOffset, nil), owed)
+		setState(again, holdfast.RefundIsDue, nil)
+		if sumOf(again) < owed {
+			m.addRefund(p, p.order, owed-sumOf(again))
+		}
 		p.state = holdfast.PaymentCaptured
 		p.endedMs = 0
 	}
-	m.bookFor(p, holdfast.LedgerChargebackReversed, lost.AmountMinor)
 }
 
 // tellOfDispute calls the webhooks of the payment's order and of those that it has paid for, and perhaps mails their holders.
@@ -415,10 +394,10 @@ func (m *model) tellOfDispute(p *modelPayment, reason holdfast.NotificationReaso
 	} else {
 		m.callWebhook(p.order, message)
 	}
-	for _, move := range p.order.order.moves {
-		m.callWebhook(move.to, message)
+	for _, h := range p.paidFor() {
+		m.callWebhook(h, message)
 		if mails {
-			m.tellHolders(move.to, move.to.order.tickets, reason)
+			m.tellHolders(h, h.order.tickets, reason)
 		}
 	}
 }
@@ -431,31 +410,34 @@ func (m *model) reportRefunds(e *modelEvent, c *command.ReportRefunds) holdfast.
 		return holdfast.AmountMismatch
 	case outcome != holdfast.OK:
 		return outcome
-	case more > 0 && p.ledger.Owed > 0:
+	case more > 0 && p.books().Owed > 0:
 		return holdfast.RefundPending
 	case more > 0 && p.order != nil && p.order.order.ledgerIsFull():
 		return holdfast.LedgerFull
 	}
-	p.ledger.Refunded += more
 	if more > 0 {
-		m.deduct(p, holdfast.LedgerProviderRefund, more)
-		m.callWebhook(p.order, modelEffect{reason: holdfast.NotificationRefunded, amount: more})
+		_, parts := m.deduct(p, holdfast.LedgerProviderRefund, more)
+		for _, h := range p.paidFor() {
+			more -= parts[h]
+		}
+		parts[p.order] = more
+		for _, h := range filter(append([]*modelHold{p.order}, p.paidFor()...), func(h *modelHold) bool { return parts[h] > 0 }) {
+			r := m.addRefund(p, h, parts[h])
+			m.paidOut(r, holdfast.Online, "")
+			m.tellOfRefund(r, holdfast.NotificationRefunded, false)
+		}
 		return holdfast.OK
 	}
 	// A refund that seemed complete has failed. The buyer is owed it again, unless a chargeback has returned it.
 	covered := min(-more, p.ledger.ChargebackLoss)
 	p.ledger.ChargebackLoss -= covered
+	setState(m.latest(p.atProvider(holdfast.RefundIsPaid, nil), covered), holdfast.RefundIsOffset, nil)
 	if owed := -more - covered; owed > 0 {
 		p.state = holdfast.PaymentCaptured
 		p.endedMs = 0
-		p.ledger.Owed = p.ledger.Owed + owed
-		failed := m.addEffect(e, modelEffect{kind: holdfast.EffectRefund, payment: p, order: p.order, amount: owed,
-			dead: true, code: c.ErrorCode})
-		if p.current == nil {
-			p.current = failed
-		}
-		m.bookFor(p, holdfast.LedgerRefundFailed, owed)
-		m.callWebhook(p.order, modelEffect{reason: holdfast.NotificationRefundFailed})
+		failed := m.sendInOneEffect(p, m.latest(p.atProvider(holdfast.RefundIsPaid, nil), owed))
+		failed.code = c.ErrorCode
+		m.giveUp(failed)
 	}
 	return holdfast.OK
 }

@@ -44,6 +44,16 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 				r.Effect = p.current.id
 			}
 		}
+	case *command.HoldChange:
+		if e != nil && r.Outcome == holdfast.OK {
+			m.addHoldToResult(e, holdfast.HoldID(c.ID), r)
+		} else if e != nil {
+			var details command.Result
+			details.Outcome = r.Outcome
+			m.fillSelections(e, holdfast.BuyerID{}, e.newSeatRequest(holdfast.Public, c.Selections, nil), &details)
+			r.Unavailable = details.Unavailable
+			r.Alternatives = details.Alternatives
+		}
 	case *command.ReseatOrder:
 		if r.Outcome == holdfast.SeatTaken && e != nil && e.areSeats(c.From) && e.areSeats(c.To) {
 			r.Unavailable = e.takenDestinations(c)

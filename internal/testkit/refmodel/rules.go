@@ -14,7 +14,8 @@ var ruleOf = byKind(
 	forEvent((*model).release),
 
 	forEvent((*model).staffHold),
-	forEvent((*model).markInvoicePaid),
+	forEvent((*model).recordPayment),
+	forEvent((*model).correctPayment),
 	forEvent((*model).cancelInvoice),
 
 	forEvent((*model).beginPayment),
@@ -31,11 +32,13 @@ var ruleOf = byKind(
 	forEvent((*model).markRefunded),
 	forShard((*model).setRestoreEpoch),
 	forShard((*model).subscribe),
+	forShard((*model).setAccount),
 
 	forEvent((*model).refund),
 	forEvent((*model).returnOrder),
 	forEvent((*model).reseatOrder),
-	forEvent((*model).moveTickets),
+	forEvent((*model).holdChange),
+	forEvent((*model).changeOrder),
 	forEvent((*model).mailOrder),
 	forEvent((*model).putPerson),
 	forEvent((*model).correctPerson),

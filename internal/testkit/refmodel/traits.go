@@ -2,6 +2,7 @@ package refmodel
 
 import (
 	"maps"
+	"math"
 	"math/bits"
 	"slices"
 
@@ -155,14 +156,12 @@ func (m *model) decideGroup(e *modelEvent, c *command.DecideGroup) holdfast.Outc
 // cancelBannedOrders refunds the unused tickets of cancelled groups, and puts their seats on sale.
 func (m *model) cancelBannedOrders(e *modelEvent) {
 	for _, h := range e.orders[:e.toTell[holdfast.NotificationBanned]] {
-		tickets := filter(h.order.ownTickets(), func(t *modelTicket) bool { return t.Door == "" })
+		tickets := filter(h.order.openTickets(), func(t *modelTicket) bool { return t.Door == "" })
 		isCancelled := slices.Contains(m.decisionsOn(e, h.order.traits), holdfast.BannedAndCancelled)
 		if !isCancelled || len(tickets) == 0 || h.order.state == holdfast.OrderCancelled {
 			continue
 		}
-		m.refundForOrganizer(h, tickets)
-		m.returnSeats(h, tickets)
-		m.afterRefund(h.payer())
+		m.refundBy(h, refundTerms{tickets: tickets, most: math.MaxInt64, returnsSeats: true})
 		m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationBanned, tickets: numbersOf(tickets)})
 	}
 }

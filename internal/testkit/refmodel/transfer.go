@@ -226,12 +226,7 @@ func (m *model) returnTicket(e *modelEvent, c *command.ReturnTicket) holdfast.Ou
 	switch {
 	case t == nil || h.awaitsResale(t):
 		return outcome
-	case !m.allows(e, e.spec.Resale),
-		e.sale == holdfast.SaleClosed,
-		h.payer() != h,
-		h.order.payment == nil && h.order.remaining+h.order.kept.sum() > 0,
-		!t.Holder.IsZero(),
-		t.returns == holdfast.ReturnsPerTicketMax:
+	case !m.mayResell(h, t):
 		return holdfast.ReturnNotAllowed
 	case t.Version != c.Version:
 		return holdfast.TicketChanged
@@ -247,6 +242,11 @@ func (m *model) returnTicket(e *modelEvent, c *command.ReturnTicket) holdfast.Ou
 	m.returnSeats(h, []*modelTicket{t})
 	m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationReturned, tickets: []holdfast.TicketNumber{t.Number}})
 	return holdfast.OK
+}
+
+func (m *model) mayResell(h *modelHold, t *modelTicket) bool {
+	return m.allows(h.event, h.event.spec.Resale) && h.event.sale != holdfast.SaleClosed && h.refundsOnline() &&
+		t.Holder.IsZero() && t.returns < holdfast.ReturnsPerTicketMax
 }
 
 // publicCouldBuy reports whether a buyer without a code could get the ticket's seat, if it were free.
@@ -271,7 +271,7 @@ func (e *modelEvent) isReturnedSeat(seat holdfast.SeatIndex) bool {
 
 // awaitsResale reports whether the buyer has given up the ticket's seat, and has no refund yet.
 func (h *modelHold) awaitsResale(t *modelTicket) bool {
-	return t.SeatReturned && !t.Refunded && !t.moved && h.order.state != holdfast.OrderCancelled
+	return t.SeatReturned && !t.Refunded && !t.exchanged && h.order.state != holdfast.OrderCancelled
 }
 
 func (m *model) withdrawReturn(e *modelEvent, c *command.WithdrawReturn) holdfast.Outcome {
@@ -281,7 +281,7 @@ func (m *model) withdrawReturn(e *modelEvent, c *command.WithdrawReturn) holdfas
 		return holdfast.EventPaused
 	case e.over, e.isCancelled():
 		return holdfast.EventClosed
-	case t != nil && (t.Refunded || t.moved):
+	case t != nil && (t.Refunded || t.exchanged):
 		return holdfast.TicketNotValid
 	case t == nil || !h.awaitsResale(t):
 		return outcome
@@ -331,11 +331,8 @@ func (m *model) refundResales(e *modelEvent) {
 	}
 	slices.SortFunc(due, func(a, b resale) int { return int(a.t.Seat) - int(b.t.Seat) })
 	for _, r := range due {
-		tickets := []*modelTicket{r.t}
-		gets := m.refundAtMost(r.h, tickets, 0, e.spec.PaymentRules.KeepFees, r.h.resaleEarns(r.t))
-		r.h.order.owe(gets, tickets)
-		m.tellOfVoidTickets(r.h, tickets, gets)
-		m.afterRefund(r.h)
+		m.refundBy(r.h, refundTerms{tickets: []*modelTicket{r.t}, keepFees: e.spec.PaymentRules.KeepFees,
+			most: r.h.resaleEarns(r.t), tells: true})
 	}
 }
 
@@ -349,7 +346,7 @@ func (h *modelHold) resaleEarns(t *modelTicket) int64 {
 	next := at.hold.order
 	sold := first(next.tickets, func(other *modelTicket) bool { return other.Seat == t.Seat && !other.SeatReturned })
 	switch {
-	case sold.reseated, next.kind == holdfast.SoldComplimentary, next.kind == holdfast.SoldByMove:
+	case sold.reseated, next.kind == holdfast.SoldComplimentary, next.kind == holdfast.SoldByExchange && sold.Amounts.DiscountMinor != 0:
 		return math.MaxInt64
 	case sold.Amounts.PriceMinor > 0 && sold.Amounts.DiscountMinor == -sold.Amounts.PriceMinor:
 		return math.MaxInt64

@@ -219,6 +219,10 @@ func (m *model) holdView(h *modelHold) holdfast.Hold {
 	if p := h.attemptInProgress(); p != nil {
 		bill = p.bill
 	}
+	if h.change != nil {
+		price, _ := m.priceChange(h, false)
+		bill = price.bill
+	}
 	tickets, orderFee := bill.split(h)
 	v.Tickets = ticketViews(tickets)
 	v.OrderFee = orderFee
@@ -229,6 +233,18 @@ func (m *model) holdView(h *modelHold) holdfast.Hold {
 func (m *model) quoteView(h *modelHold, code holdfast.PromoCode) (holdfast.Quote, holdfast.Outcome) {
 	e := h.event
 	total := h.due(code)
+	bill := h.bill(code)
+	if h.change != nil {
+		price, outcome := m.priceBuyersChange(h)
+		if code != (holdfast.PromoCode{}) {
+			outcome = holdfast.PromoUnknown
+		}
+		if outcome != holdfast.OK {
+			return holdfast.Quote{}, outcome
+		}
+		total = max(price.difference(), 0)
+		bill = price.bill
+	}
 	v := holdfast.Quote{
 		Total:   e.money(total),
 		Attempt: h.attempt,
@@ -242,24 +258,26 @@ func (m *model) quoteView(h *modelHold, code holdfast.PromoCode) (holdfast.Quote
 		return holdfast.Quote{}, holdfast.PromoUsedUp
 	case m.suspended && total > 0:
 		v.Refused = holdfast.PaymentsPaused
-	case e.tooSmall(total):
+	case e.tooSmall(total) && h.change == nil:
 		v.Refused = holdfast.AmountTooSmall
 	}
 	if p := h.attemptInProgress(); p != nil {
 		v.CaptureMethod = p.capture
 	}
 	if h.order == nil {
-		bill := h.bill(code)
 		tickets, orderFee := bill.split(h)
 		v.Tickets = ticketViews(tickets)
 		v.OrderFee = orderFee
 		v.LineItems = bill.totals().LineItems()
 	}
+	if h.change != nil {
+		v.LineItems = holdfast.Amounts{PriceMinor: total}.LineItems()
+	}
 	return v, holdfast.OK
 }
 
-// orderView leaves out the order's code.
-func orderView(h *modelHold) holdfast.Order {
+// orderView leaves out the codes of orders.
+func (m *model) orderView(h *modelHold) holdfast.Order {
 	o := h.order
 	p := h.order.payment
 	v := holdfast.Order{
@@ -282,7 +300,9 @@ func orderView(h *modelHold) holdfast.Order {
 		Deadline:       h.deadline,
 		Promo:          o.promo,
 		MailHash:       o.mail,
-		ManualRefunds:  o.manualRefunds,
+		Payments:       o.allPayments(),
+		Disputed:       h.isSuspended(),
+		Links:          linksView(h),
 		EventVersion:   h.event.version,
 		TicketVersion:  o.corrections,
 		ReturnUntil:    holdfast.WallTime(h.returnUntilMs()),
@@ -293,45 +313,130 @@ func orderView(h *modelHold) holdfast.Order {
 	for _, x := range o.transfers {
 		v.Transfers = append(v.Transfers, *x)
 	}
-	v.PaidBy, v.MovedTo = movesView(h)
-	v.PayerByHand = o.paidBy != nil && o.paidBy.order.payment == nil && o.paidBy.order.bill.totals().Total() > 0
-	v.PayerOwes = o.payerOwes
-	if paid := h.payer().order.payment; paid != nil {
-		v.Disputed = paid.suspends()
+	if p != nil {
+		v.Ledger = p.books()
 	}
-	if p == nil {
-		v.Ledger = holdfast.Ledger{Owed: o.dueByHand, RetainedFees: o.kept.sum()}
-		for _, r := range o.manualRefunds {
-			v.Ledger.Refunded += r.AmountMinor
-			v.Ledger.ManuallyRefunded += r.AmountMinor
-		}
-		return v
+	for _, r := range o.refunds {
+		v.Refunds = append(v.Refunds, r.view())
 	}
-	v.Ledger = paymentView(p).Ledger
-	for _, x := range p.refunds() {
-		if x.dead && !p.isDisputed() {
-			v.FailedRefunds = append(v.FailedRefunds, holdfast.FailedRefund{
-				Effect:      x.id,
-				AmountMinor: x.amount,
-				Code:        x.code,
-			})
-		}
-	}
+	v.Balance = balanceView(h, &v)
+	v.Status = statusView(&v)
+	m.addActions(h, &v)
 	return v
+}
+
+func balanceView(h *modelHold, v *holdfast.Order) holdfast.Balance {
+	o := h.order
+	sum := func(states ...holdfast.RefundState) (minor int64) {
+		for _, r := range v.RefundsIn(states...) {
+			minor += r.AmountMinor
+		}
+		return minor
+	}
+	b := holdfast.Balance{TotalMinor: o.worth(), KeptMinor: o.kept.sum(), PaidMinor: o.paid(), DueMinor: o.invoiceDue(),
+		ExchangedMinor: o.exchanged, RefundedMinor: sum(holdfast.RefundIsPaid), RefundFailedMinor: sum(holdfast.RefundHasFailed),
+		RefundPendingMinor: sum(holdfast.RefundIsPending, holdfast.RefundIsAtBank),
+		RefundDueMinor:     sum(holdfast.RefundIsDue, holdfast.RefundIsOnHold)}
+	if o.state == holdfast.OrderUnpaid {
+		b.DueMinor = o.remaining
+	}
+	// What banks have taken from its payment stays with it, unless linked orders have lost that money.
+	lostBy := func(other, payer *modelHold) int64 {
+		c := other.order.creditOf(payer)
+		offset := filter(other.order.refunds, func(r *modelRefund) bool { return r.payer == payer && r.State == holdfast.RefundIsOffset })
+		return c.chargedBack + sumOf(offset)
+	}
+	for _, c := range o.credits {
+		b.CreditMinor += c.got
+		b.ChargedBackMinor += lostBy(h, c.payer)
+	}
+	if p := o.payment; p != nil {
+		b.ChargedBackMinor += p.ledger.ChargedBack
+		for _, other := range p.paidFor() {
+			b.ChargedBackMinor -= lostBy(other, h)
+		}
+	}
+	return b
+}
+
+func statusView(v *holdfast.Order) holdfast.OrderStatus {
+	b := v.Balance
+	applies := map[holdfast.OrderStatus]bool{
+		holdfast.StatusRefundFailed: b.RefundFailedMinor > 0, holdfast.StatusDisputed: v.Disputed,
+		holdfast.StatusRefundDue: b.RefundDueMinor > 0, holdfast.StatusRefundPending: b.RefundPendingMinor > 0,
+		holdfast.StatusUnpaid: v.State == holdfast.OrderUnpaid, holdfast.StatusInvoiceOpen: v.InvoiceOpen,
+		holdfast.StatusCapturing: v.State == holdfast.OrderCapturing, holdfast.StatusPaid: v.State == holdfast.OrderPaid,
+		holdfast.StatusExchanged: v.State == holdfast.OrderExchanged,
+		holdfast.StatusRefunded:  b.PaidMinor+b.CreditMinor > 0 || v.Amount.AmountMinor == 0,
+		holdfast.StatusCancelled: true,
+	}
+	status := holdfast.StatusRefundFailed
+	for !applies[status] {
+		status++
+	}
+	return status
+}
+
+func (m *model) addActions(h *modelHold, v *holdfast.Order) {
+	e := h.event
+	o := h.order
+	goesOn := !e.over && !e.isCancelled()
+	mayHold := o.changeHolds < holdfast.ChangeHoldsMax
+	for i, t := range o.tickets {
+		isOpen := slices.Contains(o.openTickets(), t)
+		isUsable := h.mayChangeHands(t) == holdfast.OK
+		isExchangeable := h.mayGiveUp([]*modelTicket{t}) == holdfast.OK
+		for action, isAllowed := range map[holdfast.TicketActions]bool{
+			holdfast.MayTransfer:       isUsable && m.allows(e, e.spec.Transfers),
+			holdfast.MayResell:         isUsable && m.mayResell(h, t),
+			holdfast.MayWithdrawResale: h.awaitsResale(t) && goesOn,
+			holdfast.MayReturn:         slices.Contains(m.returnable(h), t) && !h.refundsWait(),
+			holdfast.MayExchange:       isExchangeable && mayHold && m.allows(e, e.spec.Exchanges),
+			holdfast.StaffMayExchange:  isExchangeable,
+			holdfast.StaffMayReseat:    isOpen && !t.SeatReturned && !t.Extra && goesOn,
+			holdfast.StaffMayRefund:    isOpen && !h.refundsWait(),
+		} {
+			if isAllowed {
+				v.Tickets[i].Actions |= action
+			}
+		}
+		v.MayBuyAddOns = v.MayBuyAddOns || !t.Extra && h.statusOf(t) == holdfast.TicketValid && len(e.spec.Extras()) > 0 &&
+			mayHold && m.checkOnSale(e) == holdfast.OK && h.mayGiveUp(nil) == holdfast.OK
+	}
+	v.TransferUntil = holdfast.WallTime(e.spec.Transfers.EndMs(&e.spec))
+	v.ResaleUntil = holdfast.WallTime(e.spec.Resale.EndMs(&e.spec))
+	v.ExchangeUntil = holdfast.WallTime(e.spec.Exchanges.EndMs(&e.spec))
+}
+
+func linksView(h *modelHold) (links []holdfast.OrderLink) {
+	for _, other := range h.order.linked {
+		link := holdfast.OrderLink{Relation: holdfast.Relative, Event: other.event.id, Order: other.id.Order(),
+			At: holdfast.WallTime(max(h.order.soldMs, other.order.soldMs))}
+		if c := h.order.origin; c != nil && c.from == other {
+			link.Relation = holdfast.Origin
+			link.Tickets = numbersOf(c.tickets)
+		} else if c := other.order.origin; c != nil && c.from == h {
+			link.Relation = holdfast.Successor
+			link.Tickets = numbersOf(c.tickets)
+		}
+		links = append(links, link)
+	}
+	if held := h.order.pending; held != nil {
+		links = append(links, holdfast.OrderLink{Relation: holdfast.PendingChange, Event: held.event.id, Order: held.id.Order(),
+			Tickets: numbersOf(held.change.tickets), At: holdfast.WallTime(held.change.atMs)})
+	}
+	return links
 }
 
 func paymentView(p *modelPayment) holdfast.Payment {
 	v := holdfast.Payment{Hold: p.hold, Event: p.event.ref(), Attempt: p.attempt, Ref: p.ref, State: p.state,
-		CaptureMethod: p.capture, Amount: p.event.money(p.total), Ledger: p.ledger,
+		CaptureMethod: p.capture, Amount: p.event.money(p.total), Ledger: p.books(),
 		StartedAt: holdfast.WallTime(p.startedMs), Unmatched: p.unmatched, RestoreEpoch: p.epoch}
-	v.Ledger.Capturing = p.capturing()
 	for _, d := range p.disputes {
 		v.Disputes = append(v.Disputes, d.Dispute)
 	}
 	if p.order != nil {
 		v.Order = p.hold.Order()
-		v.Ledger.NetSales = p.order.order.remaining
-		v.Ledger.RetainedFees = p.order.order.kept.sum()
 	}
 	if p.current != nil {
 		v.Effect = p.current.id
@@ -370,6 +475,7 @@ func effectView(x *modelEffect) holdfast.Effect {
 		Hold:        x.offer,
 		Amount:      e.money(x.amount),
 		Tickets:     x.tickets,
+		Refund:      x.refund,
 		Mode:        e.spec.PaymentRules.Mode,
 		Account:     e.spec.PaymentRules.Account,
 		NotBefore:   x.notBefore,
@@ -394,7 +500,7 @@ func effectView(x *modelEffect) holdfast.Effect {
 		v.StartedAt = holdfast.WallTime(p.startedMs)
 		v.Amount.AmountMinor = cmp.Or(x.amount, p.total)
 		v.RefundedMinor = p.refundedByProvider()
-		for _, other := range without(p.refunds(), x) {
+		for _, other := range filter(without(e.effects, x), func(other *modelEffect) bool { return isRefund(other) && other.payment == p }) {
 			v.RefundedMinor += other.amount
 		}
 	}

@@ -99,7 +99,7 @@ func Any(t *rapid.T) eventspec.Spec {
 	localTimes(t, &s)
 	removed(t, &s)
 	s.Status = eventspec.Status(rapid.Uint8Max(4).Draw(t, "stage"))
-	for _, h := range []*eventspec.Handover{&s.Transfers, &s.Resale} {
+	for _, h := range []*eventspec.Handover{&s.Transfers, &s.Resale, &s.Exchanges} {
 		h.Enabled = rapid.Bool().Draw(t, "on")
 		h.HoursBefore = rapid.Uint16Max(eventspec.HoursBeforeMax).Draw(t, "hours")
 	}

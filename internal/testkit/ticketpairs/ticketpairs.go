@@ -39,7 +39,8 @@ var Actions = []Action{
 	{"return", "its buyer returns it for resale", (*play).giveBack},
 	{"resell", "someone else tries to buy its first seat, at the same price", (*play).resell},
 	{"reseat", "staff give it another seat", (*play).reseat},
-	{"move", "staff move it to another date; what follows is done to it there", (*play).move},
+	{"exchange", "staff exchange it for one of another date and waive any difference; what follows is done to that", (*play).exchange},
+	{"upgrade", "staff exchange it for a dearer one of its date, for the difference in cash; likewise", (*play).upgrade},
 	{"refund", "staff refund it and put its seat on sale; if they are told that it has entered, they insist", (*play).refund},
 	{"dispute", "the buyer's bank disputes the payment", (*play).dispute},
 	{"postpone", "its date is postponed by a week", (*play).postpone},
@@ -50,6 +51,9 @@ var Actions = []Action{
 const Account = "script"
 
 var price = holdfast.Money{AmountMinor: 3000, Currency: "eur"}
+
+// upgradeMinor is the price of the second tier.
+const upgradeMinor = 4500
 
 // starts is far enough away for any clock of a test.
 var starts = time.Date(2090, 3, 10, 19, 0, 0, 0, time.UTC)
@@ -98,8 +102,8 @@ func Play(site Site, name string, first, second Action) Result {
 	if seats := site.Seats(p.dates[0]); len(seats) > 0 {
 		r.Seat = seats[0].String()
 	}
-	if ledger := site.Order(p.dates[0], p.sold.ID).Ledger; ledger.Owed+ledger.Refunded > 0 {
-		r.Refund = holdfast.Money{AmountMinor: ledger.Owed + ledger.Refunded, Currency: price.Currency}.Decimal()
+	if b := site.Order(p.date, p.order).Balance; b.OwedMinor()+b.RefundedMinor > 0 {
+		r.Refund = holdfast.Money{AmountMinor: b.OwedMinor() + b.RefundedMinor, Currency: price.Currency}.Decimal()
 	}
 	r.Conflicts = site.Attendance(p.dates[0]).Conflicts
 	return r
@@ -110,9 +114,10 @@ func (p *play) spec(date int) eventspec.Spec {
 	spec.HoldRules = eventspec.HoldRules{HoldTTLMs: eventspec.DurationMsMax, PayWindowMs: eventspec.DurationMsMax}
 	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: Account,
 		AutoCaptureWindowMs: eventspec.DurationMsMax}
-	spec.Tiers = []eventspec.Tier{{Name: "all", PriceMinor: price.AmountMinor}}
+	spec.Tiers = []eventspec.Tier{{Name: "all", PriceMinor: price.AmountMinor}, {Name: "front", PriceMinor: upgradeMinor}}
 	spec.Sections = []eventspec.Section{
-		{Name: "floor", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 4}}}}
+		{Name: "floor", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 4}}},
+		{Name: "front", Tier: eventspec.TierOf(1), Capacity: 2}}
 	spec.Details.Show = p.name
 	spec.Details.Starts.UnixMs = starts.AddDate(0, 0, date).UnixMilli()
 	spec.Transfers.Enabled = true
@@ -239,17 +244,28 @@ func (p *play) reseat() string {
 		To: []holdfast.SeatIndex{t.Seat + 1}})
 }
 
-func (p *play) move() string {
-	to := p.dates[0] + p.dates[1] - p.date
-	hold := &command.StaffHold{Selections: seat(2)}
-	p.site.Send(to, hold)
-	id := holdfast.HoldID(hold.ID)
-	outcome := p.site.Send(p.date, &command.MoveTickets{Order: p.order, To: id, Tickets: []holdfast.TicketNumber{1}}).Outcome
+func (p *play) exchange() string { return p.change(p.dates[0]+p.dates[1]-p.date, seat(2), true) }
+
+func (p *play) upgrade() string {
+	return p.change(p.date, []command.SeatSelection{{Kind: command.SelectGeneral, Section: 1, Count: 1}}, false)
+}
+
+// change exchanges the ticket at the box office.
+func (p *play) change(to holdfast.EventID, selections []command.SeatSelection, waive bool) string {
+	c := &command.ChangeOrder{Order: p.order, Method: holdfast.InCash, Waive: waive}
+	if !waive {
+		c.DifferenceMinor = upgradeMinor - p.site.Order(p.date, p.order).Amount.AmountMinor
+	}
+	hold := &command.StaffHold{Selections: selections,
+		Change: command.OrderChange{Order: p.order, Tickets: []holdfast.TicketNumber{1}}}
+	outcome := p.site.Send(to, hold).Outcome
+	if outcome == holdfast.OK {
+		c.Hold = holdfast.HoldID(hold.ID)
+		outcome = p.site.Send(to, c).Outcome
+	}
 	if outcome == holdfast.OK {
 		p.date = to
-		p.order = id.Order()
-	} else {
-		p.site.Send(to, &command.Release{Buyer: id.StaffBuyer(), Hold: id})
+		p.order = c.Hold.Order()
 	}
 	return answer(outcome)
 }

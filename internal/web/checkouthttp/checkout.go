@@ -56,7 +56,7 @@ type PaymentStatusResponse struct {
 	State   string `json:"state" jsonschema:"enum=pending,enum=sold,enum=failed,enum=declined"`
 	Message string `json:"message,omitempty"`
 	// Why the shop has voided a payment that the bank had approved.
-	Reason      string `json:"reason,omitempty" jsonschema:"enum=card_over_limit,enum=mailbox_over_limit,enum=buyer_banned"`
+	Reason      string `json:"reason,omitempty" jsonschema:"enum=card_over_limit,enum=mailbox_over_limit,enum=buyer_banned,enum=change_not_allowed"`
 	Order       string `json:"order,omitempty"`
 	URL         string `json:"url,omitempty"`
 	RemainingMs int64  `json:"remaining_ms,omitempty"`

@@ -298,8 +298,12 @@ func (s *Service) beginFormPayment(
 
 // payView returns what a page needs to know about the payment provider.
 func payView(p *server.PageRequest, payments checkout.Payments, returnURL string, amount holdfast.Money) page.Pay {
+	return payViewFor(p, payments, returnURL, amount, payments.ProviderInfo().Methods.CaptureMethod(amount))
+}
+
+func payViewFor(p *server.PageRequest, payments checkout.Payments, returnURL string, amount holdfast.Money,
+	capture holdfast.CaptureMethod) page.Pay {
 	provider := payments.ProviderInfo()
-	capture := provider.Methods.CaptureMethod(amount)
 	pay := page.Pay{
 		FormMethods:    provider.Methods.Usable(amount, capture),
 		AtOnce:         capture == holdfast.CaptureAutomatic,

@@ -14,6 +14,13 @@ func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("POST /api/v1/orders/{order}/pay", server.Buyer, s.cfg.Orders.WithOrder(s.payAgain))
 	routes.Add("POST /api/v1/orders/{order}/confirm", server.Buyer, s.cfg.Orders.WithOrder(s.getRepaymentStatus))
 
+	const changes = "/api/v1/orders/{order}/changes"
+	proven := s.cfg.Orders.WithProvenBuyer
+	routes.Add("POST "+changes, server.Buyer, proven(s.postChange))
+	routes.Add("DELETE "+changes+"/{change}", server.Buyer, proven(s.withChange(s.deleteChange)))
+	routes.Add("POST "+changes+"/{change}/checkout", server.Buyer, proven(s.withChange(s.postChangeCheckout)))
+	routes.Add("POST "+changes+"/{change}/confirm", server.Buyer, proven(s.withChange(s.getChangeStatus)))
+
 	webhooks := server.NewLimits(overload.Internal, server.WebhookRate, checkout.WebhookBytesMax).ReadByHandler()
 	routes.Add("POST "+accounts.WebhookPath, webhooks, s.webhook)
 	routes.Add("POST "+accounts.WebhookPathOf("{organization}"), webhooks, s.webhook)
@@ -23,5 +30,11 @@ func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("POST /e/{event}/tab", server.Buyer, s.continueInTab)
 	routes.Add("GET /o/{order}/pay", server.Buyer, s.cfg.Orders.WithOrder(s.payAgainPage))
 	routes.Add("POST /o/{order}/pay", server.Buyer, s.cfg.Orders.WithOrder(s.payAgainForm))
+
+	provenPage := s.cfg.Orders.WithProvenBuyerPage
+	routes.Add("GET /o/{order}/change", server.Buyer, provenPage(s.changePage))
+	routes.Add("POST /o/{order}/change", server.Buyer, provenPage(s.changeForm))
+	routes.Add("GET /o/{order}/change/{change}", server.Buyer, provenPage(s.withChangePage(s.changeReviewPage)))
+	routes.Add("POST /o/{order}/change/{change}", server.Buyer, provenPage(s.withChangePage(s.changeReviewForm)))
 	return routes
 }

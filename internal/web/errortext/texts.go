@@ -164,8 +164,18 @@ var texts = map[string]string{
 	"ticket_link_missing": locale.Message("This ticket opens only with the complete link from your email."),
 	"no_longer_holder": locale.Message(
 		"This ticket was passed on, or went back to its buyer. Your code is no longer valid."),
-	"offer_ended":       locale.Message("This offer was withdrawn or has expired. Ask the sender for a new one."),
-	"too_many_offers":   locale.Message("Many offers were just sent. Try again later."),
+	"offer_ended":          locale.Message("This offer was withdrawn or has expired. Ask the sender for a new one."),
+	"too_many_offers":      locale.Message("Many offers were just sent. Try again later."),
+	"change_not_allowed":   locale.Message("This change is not possible here. Your order is as it was. Please ask the organizer."),
+	"change_without_seats": locale.Message("Please choose what to exchange the tickets for."),
+	"reseat_changes_days":  locale.Message("A new seat is for other days than the old one. Exchange the ticket instead."),
+	"refund_unknown":       locale.Message("The order has no such refund, or it is settled already. Nothing was recorded."),
+	"refund_owed":          locale.Message("The order is refunded already. Nothing was recorded. Record the payout of that refund instead."),
+	"payment_fixed":        locale.Message("This payment cannot be corrected. Look at the order's payments."),
+	"account_disconnected": locale.Message("The organizer's payment account is not connected. Nothing was sent."),
+	"change_incomplete":    locale.Message("Please choose the tickets and what to exchange them for, or an add-on."),
+	"change_ended": locale.Message(
+		"This change has ended, and your order is as it was. If you have paid for it, we refund that."),
 	"seat_being_bought": locale.Message("Someone is buying this seat. If they do not, you can take it back later."),
 
 	// Outcomes of refused commands. Those that only staff can meet have no text.
@@ -272,9 +282,6 @@ var texts = map[string]string{
 	"transfer_pending": locale.Message(
 		"The ticket is offered to someone already. Nothing was sent. Withdraw that offer first."),
 	"transfer_limit": locale.Message("The ticket was offered too often. Nothing was sent. Ask the organizer."),
-	"move_not_allowed": locale.Message(
-		"A friend holds one of the tickets, the new seats are not as many as the tickets, " +
-			"or the date cannot take them. Recall the ticket, or choose one seat for each."),
 	"return_unsellable": locale.Message(
 		"This seat is not sold to the public, so nobody could buy it. The ticket stays valid. Please ask the organizer."),
 	"return_too_early": locale.Message(

@@ -154,8 +154,9 @@ type wantedOrder struct {
 	orderFee                 billLine
 	total                    int64
 	remaining, kept, keptTax int64
-	refunds                  []int64 // what the buyer got each time, unless it was nothing
-	rounding                 books   // see readRounding
+	keptFees                 feeShare // of kept
+	refunds                  []int64  // what the buyer got each time, unless it was nothing
+	rounding                 books    // see readRounding
 }
 
 // newWantedOrder prices tickets of which seat, tier and price type are set.
@@ -271,23 +272,30 @@ func (o *wantedOrder) refund(tickets []int, status string, keepFees bool, amount
 	o.remaining -= value
 	var keep, keepTax int64
 	feeTax := before.taxOnFee - after.taxOnFee
+	fees := feeShare{before.fee - after.fee + o.onTop(feeTax), feeTax}
 	switch {
 	case amount > value:
 		fromKept := min(amount-value, o.kept)
 		keep = -fromKept
 		keepTax = -o.taxInPart(fromKept, o.kept, o.keptTax)
+		back := o.keptFees.afterPrices(fromKept, -keepTax, o.kept, o.keptTax)
+		fees = feeShare{-back.gross, -back.tax}
 		o.remaining -= amount - value - fromKept
 	case amount > 0:
 		keep = value - amount
 		keepTax = o.taxIn(value - amount)
 	case keepFees:
-		keep = before.fee - after.fee + o.onTop(feeTax)
+		keep = fees.gross
 		keepTax = feeTax
 		if keep > value {
 			keep = value
 			keepTax = o.taxIn(value)
 		}
 	}
+	if amount <= value && keep <= fees.gross {
+		fees = feeShare{keep, keepTax}
+	}
+	o.keptFees = feeShare{o.keptFees.gross + fees.gross, o.keptFees.tax + fees.tax}
 	o.kept = o.kept + keep
 	o.keptTax = o.keptTax + keepTax
 	gets = amount
@@ -304,10 +312,21 @@ func (o *wantedOrder) refund(tickets []int, status string, keepFees bool, amount
 func (o *wantedOrder) books() books {
 	open := o.sum("valid")
 	creditTax := o.taxInPart(open.total-o.remaining, open.total, open.tax)
-	has := books{open.fee + o.kept - o.onTop(o.keptTax), open.tax - creditTax + o.keptTax, o.remaining + o.kept}
-	has = has.plus(o.rounding, 1)
-	has.fees = min(has.fees, o.sum("").fee, has.revenue-o.onTop(has.tax)) // no more than was charged, or is left
-	return has
+	credited := feeShare{open.fee + o.onTop(open.taxOnFee), open.taxOnFee}.
+		afterPrices(open.total-o.remaining, creditTax, open.total, open.tax)
+	fees := open.fee + o.keptFees.gross - credited.gross - o.onTop(o.keptFees.tax-credited.tax)
+	return books{fees, open.tax - creditTax + o.keptTax, o.remaining + o.kept}.plus(o.rounding, 1)
+}
+
+// feeShare is the part of a sum that is fees, with their tax, and that tax.
+type feeShare struct{ gross, tax int64 }
+
+// afterPrices returns the fees in a part of a whole whose fees are f, if the part is taken from the prices first.
+func (f feeShare) afterPrices(part, partTax, whole, wholeTax int64) feeShare {
+	if part <= whole-f.gross {
+		return feeShare{}
+	}
+	return feeShare{part - (whole - f.gross), partTax - (wholeTax - f.tax)}
 }
 
 // lineItems returns the amounts of the rows above the total of a bill: the advertised prices, then what leads from them

@@ -478,6 +478,61 @@ paths:
       responses:
         "200": {description: The state of the payment, content: {application/json: {schema: {$ref: "#/components/schemas/Confirmation"}}}}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/changes:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/link"}
+      - {$ref: "#/components/parameters/verification"}
+    post:
+      operationId: postChange
+      summary: Hold the seats of an exchange, or add-ons for an order
+      description: >-
+        It needs the buyer, or an emailed code. It ends any earlier change of the order, so a repeat is harmless. The old tickets
+        stay valid until the change is paid.
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/ChangeRequest"}}}}
+      responses:
+        "201": {description: The change with its difference, content: {application/json: {schema: {$ref: "#/components/schemas/Change"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/changes/{change}:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {name: change, in: path, required: true, schema: {type: string}}
+      - {$ref: "#/components/parameters/link"}
+      - {$ref: "#/components/parameters/verification"}
+    delete:
+      operationId: deleteChange
+      summary: Give up a change
+      responses:
+        "204": {description: The order is as it was}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/changes/{change}/checkout:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {name: change, in: path, required: true, schema: {type: string}}
+      - {$ref: "#/components/parameters/link"}
+      - {$ref: "#/components/parameters/verification"}
+    post:
+      operationId: postChangeCheckout
+      summary: Accept a change
+      description: >-
+        With nothing to pay, the answer has the new order. Otherwise it has the payment of the difference, which is captured
+        automatically. A repeated request continues the attempt under way, or begins the next one if that has failed.
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/ChangeConfirmation"}}}}
+      responses:
+        "200": {description: The payment or the new order, content: {application/json: {schema: {$ref: "#/components/schemas/Checkout"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/changes/{change}/confirm:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {name: change, in: path, required: true, schema: {type: string}}
+      - {$ref: "#/components/parameters/link"}
+      - {$ref: "#/components/parameters/verification"}
+    post:
+      operationId: postConfirmChange
+      summary: How the payment of a change stands
+      responses:
+        "200": {description: The state of the payment, content: {application/json: {schema: {$ref: "#/components/schemas/Confirmation"}}}}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/login/device:
     post:
       operationId: beginDeviceLogin
@@ -1166,13 +1221,14 @@ components:
       properties:
         id: {type: string}
         name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
-        status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, moved]}
+        status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged]}
         version: {type: integer, description: rises when the ticket moves or is reissued; the code of a lower one is not valid}
         seat: {$ref: '#/components/schemas/TicketSeat'}
+        actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}
         days: {items: {type: string}, type: array, description: 'days has the names of the days on each of which it enters, if the event lists days.'}
       additionalProperties: false
       type: object
-      required: [id, name, status, version, seat]
+      required: [id, name, status, version, seat, actions]
       description: Ticket is the part of a ticket that its holder sees too.
     Amounts:
       properties:
@@ -1264,11 +1320,43 @@ components:
       type: object
       required: [quote]
       description: Checkout describes the started payment or, if the total is zero, the completed order.
+    ChangeRequest:
+      properties:
+        tickets: {items: {type: integer}, type: array, description: their numbers in the order; none for only add-ons}
+        date: {type: string, description: the name of another date of the show}
+        seats: {items: {type: integer}, type: array, description: one for each ticket}
+        tier: {type: string, description: 'the best seats of this price category, side by side'}
+        section: {type: string, description: places in this general-admission section}
+        extras: {additionalProperties: {type: integer}, type: object, description: 'The count of each add-on, by its name. Those among the tickets are replaced by the same in any case.'}
+      additionalProperties: false
+      type: object
+      description: ChangeRequest names the tickets that end, and what the buyer wants instead or in addition.
+    Change:
+      properties:
+        id: {type: string}
+        event: {type: string, description: the name of the date of the new seats}
+        seats: {items: {$ref: '#/components/schemas/TicketSeat'}, type: array}
+        currency: {type: string, pattern: '^[a-z]{3}$'}
+        new_minor: {type: integer}
+        old_minor: {type: integer, description: 'what was paid for the tickets that end, and is not refunded'}
+        difference_minor: {type: integer, description: 'What the buyer pays or, if it is negative, gets back.'}
+        remaining_ms: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [id, event, seats, currency, new_minor, old_minor, difference_minor, remaining_ms]
+      description: Change is a change that is held, and not yet confirmed.
+    ChangeConfirmation:
+      properties:
+        difference_minor: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [difference_minor]
+      description: ChangeConfirmation accepts a change.
     Confirmation:
       properties:
         state: {type: string, enum: [pending, sold, failed, declined]}
         message: {type: string}
-        reason: {type: string, enum: [card_over_limit, mailbox_over_limit, buyer_banned], description: Why the shop has voided a payment that the bank had approved.}
+        reason: {type: string, enum: [card_over_limit, mailbox_over_limit, buyer_banned, change_not_allowed], description: Why the shop has voided a payment that the bank had approved.}
         order: {type: string}
         url: {type: string}
         remaining_ms: {type: integer}
@@ -1286,24 +1374,47 @@ components:
         event_title: {type: string}
         sold_at: {type: string, description: 'RFC 3339, in UTC'}
         url: {type: string, description: 'The order''s page. The buyer''s link has the tickets. Roles that may change the order get one that works for 15 minutes, and shows the page without codes or forms.'}
-        state: {type: string, enum: [capturing, paid, unpaid, refunded, cancelled]}
+        status: {type: string, description: 'The first that applies of refund_failed, disputed, refund_due, refund_pending, unpaid, invoice_open, capturing, paid, exchanged, refunded and cancelled. Pages and reports show the same.'}
+        state: {type: string, enum: [capturing, paid, unpaid, refunded, cancelled, exchanged]}
         disputed: {type: boolean}
         tickets_valid: {type: boolean, description: at least one ticket has the status valid}
         seats: {items: {$ref: '#/components/schemas/TicketSeat'}, type: array, description: 'those of the tickets, except seats that are on sale again'}
         amount: {$ref: '#/components/schemas/Money', description: as sold; refunds do not change it}
         order_fee: {$ref: '#/components/schemas/Amounts', description: it and the tickets add up to the amount}
-        owed_minor: {type: integer, description: refunds that have not reached the buyer yet}
-        refunded_minor: {type: integer, description: refunds that have}
-        failed_refund_minor: {type: integer, description: 'The part of owed_minor whose refund has failed. The organizer must try again, or repay it some other way.'}
+        total_minor: {type: integer, description: 'total_minor is what the order is worth now: its amount, less what was refunded, exchanged or charged back.'}
+        kept_minor: {type: integer, description: kept_minor is the part of the total that the organizer has kept of refunded or exchanged tickets.}
+        paid_minor: {type: integer, description: 'paid_minor is what the buyer has paid for this order, including a card payment that is not captured yet.'}
+        credit_minor: {type: integer, description: came from the tickets that this order replaces}
+        due_minor: {type: integer, description: the buyer has yet to pay it}
+        exchanged_minor: {type: integer, description: went to the orders that replace its tickets}
+        refunded_minor: {type: integer, description: refunds that the buyer has got}
+        refund_pending_minor: {type: integer, description: refunds that the provider is making}
+        refund_due_minor: {type: integer, description: 'refund_due_minor waits for a person: staff must pay it out, or a bank must decide a dispute.'}
+        refund_failed_minor: {type: integer, description: 'staff must retry it, or pay it out'}
+        charged_back_minor: {type: integer}
+        links:
+          items:
+            properties:
+              relation: {type: string, enum: [origin, successor, relative], description: 'What the other order is: the origin that a change has made this one from, a successor that a change of this one has made, or a more distant relative.'}
+              event: {type: string, description: 'of the other order, like order and code'}
+              order: {type: string}
+              code: {type: string}
+              tickets: {items: {type: string}, type: array, description: 'the names of the exchanged tickets, in the earlier order; none for add-ons'}
+              at: {type: string, description: 'RFC 3339, in UTC'}
+            additionalProperties: false
+            type: object
+            required: [relation, event, order, code, at]
+          type: array
+          description: the orders that exchanges and add-ons have linked to it, oldest first
         tickets: {items: {$ref: '#/components/schemas/Ticket'}, type: array}
       additionalProperties: false
       type: object
-      required: [id, order, code, event, event_name, event_title, sold_at, state, disputed, tickets_valid, seats, amount, owed_minor, refunded_minor, tickets]
+      required: [id, order, code, event, event_name, event_title, sold_at, status, state, disputed, tickets_valid, seats, amount, total_minor, kept_minor, paid_minor, credit_minor, due_minor, exchanged_minor, refunded_minor, refund_pending_minor, refund_due_minor, refund_failed_minor, charged_back_minor, tickets]
       description: Order is an order as its buyer sees it.
     Tickets:
       properties:
         order: {type: string}
-        state: {type: string, enum: [capturing, paid, unpaid, refunded, cancelled]}
+        state: {type: string, enum: [capturing, paid, unpaid, refunded, cancelled, exchanged]}
         disputed: {type: boolean}
         codes_at_ms: {type: integer, description: 'While the event withholds the codes: when the valid tickets get them.'}
         tickets:
@@ -1311,9 +1422,10 @@ components:
             properties:
               id: {type: string}
               name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
-              status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, moved]}
+              status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged]}
               version: {type: integer, description: rises when the ticket moves or is reissued; the code of a lower one is not valid}
               seat: {$ref: '#/components/schemas/TicketSeat'}
+              actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}
               days: {items: {type: string}, type: array, description: 'days has the names of the days on each of which it enters, if the event lists days.'}
               valid: {type: boolean, description: for the holder of this link}
               reason: {type: string, description: why it is not valid}
@@ -1326,7 +1438,7 @@ components:
               google_pass: {type: string}
             additionalProperties: false
             type: object
-            required: [id, name, status, version, seat, valid]
+            required: [id, name, status, version, seat, actions, valid]
           type: array
       additionalProperties: false
       type: object

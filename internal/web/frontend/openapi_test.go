@@ -74,6 +74,8 @@ var bodies = []namedBody{
 	{"Seat", present.SeatResponse{}}, {"TicketSeat", organizer.TicketSeat{}}, {"Ticket", organizer.Ticket{}},
 	{"Amounts", organizer.Amounts{}},
 	{"Hold", shop.HoldResponse{}}, {"Buyer", checkouthttp.CheckoutRequest{}}, {"Checkout", checkouthttp.CheckoutResponse{}},
+	{"ChangeRequest", checkouthttp.ChangeRequest{}}, {"Change", checkouthttp.ChangeResponse{}},
+	{"ChangeConfirmation", checkouthttp.ChangeConfirmation{}},
 	{"Confirmation", checkouthttp.PaymentStatusResponse{}}, {"Order", orders.OrderResponse{}}, {"Tickets", orders.TicketsResponse{}},
 	{"Offer", orders.OfferRequest{}}, {"Accept", orders.AcceptRequest{}}, {"Accepted", orders.AcceptResponse{}},
 

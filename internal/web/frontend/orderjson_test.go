@@ -119,7 +119,7 @@ func TestTheAPIWebhooksAndBuyersHaveOneOrder(t *testing.T) {
 		Paid: true, Name: "Ada", Mail: "ada@example.org", Answers: map[string][]string{"diet": {"vegan"}}})["order"].(string)
 	s.call(organizer.Refund.Row, id, organizer.RefundRequest{Tickets: []string{"2"}, ManualReference: "transfer 7"})
 	order := s.call(organizer.GetOrder.Row, id, nil)
-	for _, name := range []string{"order_fee", "answers", "line_items", "manual_refunds", "url"} {
+	for _, name := range []string{"order_fee", "answers", "line_items", "refunds", "url"} {
 		if order[name] == nil {
 			t.Errorf("the order lacks %s: %v", name, order)
 		}

@@ -47,6 +47,15 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/None"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/attention:
+    get:
+      operationId: listAttention
+      summary: "List the events with stuck refunds, disputes, overdue invoices, undelivered email or no payment account"
+      description: "It lists the events of the organization that have a problem which only staff can solve. Roles: owner, box-office, support, auditor, viewer. Command: holdfast event attention."
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/AttentionList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/audit:
     get:
       operationId: listAudit
@@ -651,8 +660,8 @@ paths:
   /api/v1/organizer/events/{event}/orders/{order}/buyer:
     post:
       operationId: changeBuyer
-      summary: "Correct the buyer's name or address"
-      description: "It corrects the buyer and mails the order. A new address makes earlier links and codes invalid. Roles: owner, box-office, support. Command: holdfast order change."
+      summary: "Correct the buyer's name or address, or issue or correct their invoice"
+      description: "It corrects the buyer, also in linked orders, and mails the order. A new address makes earlier links and codes invalid. Roles: owner, box-office, support. Command: holdfast order change."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
@@ -664,16 +673,56 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/orders/{order}/change-date:
     post:
-      operationId: moveTickets
-      summary: "Move tickets to another date of the show: all of them or none"
-      description: "It replaces tickets by tickets for another date of the show, all of them or none, and returns their new order. The buyer gets it by mail. Nothing is charged or refunded, whatever the new seats cost. A later refund of the new order pays back what the old tickets cost, from the payment that bought them. Roles: owner, box-office, support. Command: holdfast order change-date."
+      operationId: changeDate
+      summary: "Exchange tickets for another date, and waive the difference"
+      description: "It is ChangeOrder for another date, with the difference waived. Roles: owner, box-office, support. Command: holdfast order change-date."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
-      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/MoveRequest"}}}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/DateChange"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/changes:
+    post:
+      operationId: changeOrder
+      summary: "Exchange tickets for other seats, days or dates, or sell add-ons for an order"
+      description: "It exchanges tickets, or adds add-ons, and returns the new order, which is linked to the old one and emailed to the buyer. The old tickets end in the same step. Roles: owner, box-office, support. Command: holdfast order exchange."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ChangeRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/changes/preview:
+    post:
+      operationId: previewChange
+      summary: "Show what an exchange or add-ons would cost"
+      description: "It returns what ChangeOrder would do now. It holds and changes nothing. Roles: owner, box-office, support. Command: holdfast order quote."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ChangeRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/ChangePreview"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/erase-buyer:
+    post:
+      operationId: eraseBuyer
+      summary: "Erase a buyer's personal data for good, in all of their orders with you"
+      description: "It erases the name, address and answers of an order's buyer for good: in this order, in its linked orders, and wherever the organization has the same address, such as in other orders, waitlists and ballots. Tickets and amounts stay. It is safe to repeat. Roles: owner. Command: holdfast order erase-buyer."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Erasure"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/orders/{order}/history:
@@ -702,20 +751,6 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
-  /api/v1/organizer/events/{event}/orders/{order}/invoice/paid:
-    post:
-      operationId: markInvoicePaid
-      summary: "Record that the money of an open invoice has arrived"
-      description: "It is refused with holdfast.InvoiceNotOpen if the order has no open invoice. Roles: owner, box-office. Command: holdfast order mark-paid."
-      parameters:
-        - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
-        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
-      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/InvoicePayment"}}}}
-      responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
-        "4XX": {$ref: "#/components/responses/Failure"}
-        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/orders/{order}/mail:
     post:
       operationId: mailOrder
@@ -725,6 +760,35 @@ paths:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/payments:
+    post:
+      operationId: recordPayment
+      summary: "Record that money for an open invoice has arrived, all of it or a part"
+      description: "It is refused with holdfast.InvoiceNotOpen if the order has no open invoice. The buyer gets an email. Roles: owner, box-office. Command: holdfast order mark-paid."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/InvoicePayment"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/payments/{payment}/correct:
+    post:
+      operationId: correctPayment
+      summary: "Correct the method of a payment that staff have taken"
+      description: "It changes no seat and no ticket. The cash report of the cashier who took the payment shows it today. Roles: owner, box-office. Command: holdfast order correct-payment."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+        - {name: payment, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/PaymentCorrection"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -795,6 +859,21 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RefundRequest"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/RefundPreview"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/refunds/{refund}/pay-out:
+    post:
+      operationId: payOutRefund
+      summary: "Record that you have paid out a refund that was due or has failed"
+      description: "It records that staff have paid a refund that was due or has failed. It moves no money. Roles: owner, box-office, support. Command: holdfast order pay-out."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+        - {name: refund, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RefundPayout"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/orders/{order}/reseat:
@@ -1236,6 +1315,18 @@ paths:
         - {name: from, in: query, required: false, description: "the first revision; 0 begins with the states of all seats", schema: {type: integer}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/SeatChangeList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/statement:
+    get:
+      operationId: getStatement
+      summary: "Show the settlement statement of a date or a show"
+      description: "It returns the settlement statement of a date, or of all dates of a show. Each date is read at one moment. Roles: owner, box-office, support, auditor, viewer. Command: holdfast report statement."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: dates, in: query, required: false, description: "all: every date of the show, as with a show's name that no date has", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Statement"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/unblock:
@@ -1725,6 +1816,13 @@ components:
       type: object
       required: [tickets, arrived, inside, conflicts, doors]
       description: Attendance counts who is in.
+    AttentionList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/EventAttention'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [items]
+      description: AttentionList has the newest events first, and at most 100.
     AuditCheck:
       properties:
         name: {type: string}
@@ -1759,16 +1857,17 @@ components:
       description: AuditRecord is one record of the audit log.
     Balance:
       properties:
-        kept_minor: {type: integer, description: fees retained on refunds; part of the revenue}
+        kept_minor: {type: integer, description: kept of refunded tickets; part of the revenue}
         pending_minor: {type: integer, description: refunds that are not completed}
         by_hand_minor: {type: integer, description: refunds that the organizer made outside the provider}
+        exchanged_minor: {type: integer, description: 'payments that exchanges have taken to other dates, less those that they have brought'}
         outside_minor: {type: integer, description: 'sales not paid through the provider, such as invoices'}
         capturing_minor: {type: integer, description: 'sold, and not captured yet'}
         overdrawn_minor: {type: integer, description: chargebacks of money that was already refunded}
         provider_minor: {type: integer, description: captures less the provider's refunds and chargebacks}
       additionalProperties: false
       type: object
-      required: [kept_minor, pending_minor, by_hand_minor, outside_minor, capturing_minor, overdrawn_minor, provider_minor]
+      required: [kept_minor, pending_minor, by_hand_minor, exchanged_minor, outside_minor, capturing_minor, overdrawn_minor, provider_minor]
       description: Balance explains the difference between an event's revenue and the money at the payment provider, before the provider's own fees.
     Ballot:
       properties:
@@ -1860,7 +1959,7 @@ components:
     BreakdownRow:
       properties:
         name: {type: string}
-        sold: {type: integer, description: 'tickets sold, less those that were never paid or have moved to another date'}
+        sold: {type: integer, description: 'tickets sold, less those that were never paid or were exchanged'}
         refunded: {type: integer, description: 'tickets refunded, whether or not their seats are back on sale'}
         off_sale: {type: integer, description: refunded tickets whose seats are not back on sale; not in Days}
         unpaid: {type: integer, description: 'tickets of orders that wait to be paid again; not in sold, and not in Days'}
@@ -1879,6 +1978,7 @@ components:
       properties:
         name: {type: string}
         mail: {type: string}
+        billing: {$ref: '#/components/schemas/Billing', description: 'The addressee of the invoice. With it, the order''s receipt is an invoice, under the same number.'}
       additionalProperties: false
       type: object
       description: BuyerChange has the values to replace.
@@ -1896,13 +1996,49 @@ components:
         currency: {type: string, pattern: '^[a-z]{3}$'}
         orders: {type: integer}
         tickets: {type: integer}
-        sold_minor: {type: integer, description: 'sold_minor is the total of those orders at their sale. It includes invoices that are open, or were cancelled later.'}
+        sold_minor: {type: integer, description: 'sold_minor is the total of those orders at their sale, less what exchanged tickets have paid. It includes invoices that are open, or were cancelled later.'}
         collected_minor: {type: integer, description: collected_minor is what this cashier took in this way for invoices that were open.}
+        corrected_minor: {type: integer, description: 'corrected_minor is what corrections have moved to this method, of the payments that this cashier took; negative if they have moved it away.'}
         refunded_minor: {type: integer, description: 'refunded_minor is what this cashier paid out in this way, no matter who sold the orders, or when. It includes what was cancelled or refunded of the open invoices that this cashier sold.'}
       additionalProperties: false
       type: object
-      required: [cashier, by, currency, orders, tickets, sold_minor, collected_minor, refunded_minor]
+      required: [cashier, by, currency, orders, tickets, sold_minor, collected_minor, corrected_minor, refunded_minor]
       description: CashierTotal is what one cashier has sold and paid out in one way of payment and one currency.
+    ChangePreview:
+      properties:
+        date: {type: string, description: the name of the date of the new seats}
+        tickets: {items: {type: string}, type: array, description: the names of those that end}
+        seats: {items: {$ref: '#/components/schemas/Seat'}, type: array, description: the new seats and add-ons}
+        currency: {type: string, pattern: '^[a-z]{3}$'}
+        old_minor: {type: integer, description: 'what was paid for the tickets that end, and is not refunded'}
+        new_minor: {type: integer, description: 'what the new ones cost, with fees and tax'}
+        difference_minor: {type: integer, description: 'What the buyer pays or, if it is negative, gets back. It is 0 if it is waived.'}
+        payouts: {items: {$ref: '#/components/schemas/Payout'}, type: array, description: how a negative difference goes back}
+      additionalProperties: false
+      type: object
+      required: [date, seats, currency, old_minor, new_minor, difference_minor]
+      description: ChangePreview is what a change would do.
+    ChangeRequest:
+      properties:
+        tickets: {items: {type: string}, type: array, description: 'a ticket or add-on that ends, by its number, name or id'}
+        all: {type: boolean, description: all valid tickets and add-ons that the buyer holds}
+        date: {type: string, description: the name or the id of another date of the show}
+        seats: {items: {type: string}, type: array, description: each as SECTION/ROW/NUMBER}
+        best: {type: integer, description: 'this many of the best free seats, side by side'}
+        wheelchair: {type: integer, description: 'a wheelchair space and seats beside it, this many in all'}
+        general: {type: integer, description: this many general-admission tickets}
+        section: {type: string, description: 'for best, wheelchair and general: only this section'}
+        tier: {type: string, description: 'for best and wheelchair: only this price tier'}
+        allow_apart: {type: boolean, description: the best seats need not be side by side}
+        allocation: {type: string, description: for best and general; named seats can be in any}
+        extras: {additionalProperties: {type: integer}, type: object, description: 'the count of each extra, by its name'}
+        price_types: {items: {type: string}, type: array, description: of the new tickets; by default those of the old ones}
+        by: {type: string, description: 'how you have taken the difference, or paid it out: cash, card or transfer'}
+        waive: {type: boolean, description: charge and refund nothing}
+        difference_minor: {type: integer, description: The change is refused with holdfast.AmountMismatch if the difference is another now.}
+      additionalProperties: false
+      type: object
+      description: ChangeRequest names the tickets that end, and selects one new seat for each, and any add-ons.
     Check:
       properties:
         check: {type: string}
@@ -2036,6 +2172,15 @@ components:
       type: object
       required: [days, totals]
       description: DailySales has a total for each currency and mode.
+    DateChange:
+      properties:
+        date: {type: string, description: the name or the id of the other date}
+        tickets: {items: {type: string}, type: array, description: a ticket's number or name; by default all valid ones}
+        seats: {items: {type: string}, type: array, description: 'the new seat, one for each ticket; by default the same seats'}
+      additionalProperties: false
+      type: object
+      required: [date]
+      description: DateChange names tickets and their new date.
     DateList:
       properties:
         show: {type: string}
@@ -2044,17 +2189,6 @@ components:
       type: object
       required: [show, items]
       description: DateList has the dates of a show.
-    DateMove:
-      properties:
-        event: {type: string, description: 'of the other order, like order and code'}
-        order: {type: string}
-        code: {type: string}
-        tickets: {items: {type: string}, type: array, description: the names that the moved tickets have in the earlier order}
-        at: {type: string, description: 'RFC 3339, in UTC'}
-      additionalProperties: false
-      type: object
-      required: [event, order, code, tickets, at]
-      description: DateMove links an order to an order for another date.
     DatePlan:
       properties:
         name: {type: string}
@@ -2261,6 +2395,15 @@ components:
       type: object
       required: [mail]
       description: EntrantSearch has the address to look for.
+    Erasure:
+      properties:
+        records: {type: integer, description: 'orders, holds, transfers, and entries of waitlists and ballots'}
+        events: {type: integer}
+        complete: {type: boolean, description: False if a node is down. It destroys its keys when it is back.}
+      additionalProperties: false
+      type: object
+      required: [records, events, complete]
+      description: Erasure says what was erased.
     Event:
       properties:
         event: {type: string}
@@ -2297,6 +2440,22 @@ components:
       type: object
       required: [event, name, title, show, shard, sale, version, revision, index, currency, holds, orders, total, sections, tiers, allocations, phases]
       description: Event is the state of an event and its sale.
+    EventAttention:
+      properties:
+        event: {type: string, description: its id}
+        name: {type: string}
+        title: {type: string}
+        starts: {type: string, format: date-time}
+        stuck_refunds: {type: integer, description: 'they have failed, or the provider does not answer'}
+        refunds_due: {type: integer, description: orders with a refund that staff must pay out}
+        disputes: {type: integer, description: that the bank has not decided}
+        overdue_invoices: {type: integer}
+        undelivered_emails: {type: integer}
+        account_missing: {type: boolean, description: 'account_missing is true if buyers could pay, or money must move, and the event''s payment account is not connected.'}
+      additionalProperties: false
+      type: object
+      required: [event, name, title, stuck_refunds, refunds_due, disputes, overdue_invoices, undelivered_emails, account_missing]
+      description: EventAttention is an event with its problems.
     EventFile:
       properties:
         file: {type: string, description: YAML; docs/reference/events.md explains it}
@@ -2346,15 +2505,6 @@ components:
       type: object
       required: [file, version]
       description: ExportedEvent is the file of an event.
-    FailedRefund:
-      properties:
-        effect: {type: string}
-        amount_minor: {type: integer}
-        code: {type: string}
-      additionalProperties: false
-      type: object
-      required: [effect, amount_minor]
-      description: FailedRefund is a refund that the provider has not made.
     Failure:
       properties:
         error:
@@ -2439,16 +2589,25 @@ components:
         event_title: {type: string}
         sold_at: {type: string, description: 'RFC 3339, in UTC'}
         url: {type: string, description: 'The order''s page. The buyer''s link has the tickets. Roles that may change the order get one that works for 15 minutes, and shows the page without codes or forms.'}
-        state: {type: string, enum: [capturing, paid, unpaid, refunded, cancelled]}
+        status: {type: string, description: 'The first that applies of refund_failed, disputed, refund_due, refund_pending, unpaid, invoice_open, capturing, paid, exchanged, refunded and cancelled. Pages and reports show the same.'}
+        state: {type: string, enum: [capturing, paid, unpaid, refunded, cancelled, exchanged]}
         disputed: {type: boolean}
         tickets_valid: {type: boolean, description: at least one ticket has the status valid}
         seats: {items: {$ref: '#/components/schemas/TicketSeat'}, type: array, description: 'those of the tickets, except seats that are on sale again'}
         amount: {$ref: '#/components/schemas/Money', description: as sold; refunds do not change it}
         order_fee: {$ref: '#/components/schemas/Amounts', description: it and the tickets add up to the amount}
-        owed_minor: {type: integer, description: refunds that have not reached the buyer yet}
-        refunded_minor: {type: integer, description: refunds that have}
-        failed_refund_minor: {type: integer, description: 'The part of owed_minor whose refund has failed. The organizer must try again, or repay it some other way.'}
-        status: {type: string, description: 'The state, unless refund_failed, disputed, refund_pending, invoice_open or moved applies.'}
+        total_minor: {type: integer, description: 'total_minor is what the order is worth now: its amount, less what was refunded, exchanged or charged back.'}
+        kept_minor: {type: integer, description: kept_minor is the part of the total that the organizer has kept of refunded or exchanged tickets.}
+        paid_minor: {type: integer, description: 'paid_minor is what the buyer has paid for this order, including a card payment that is not captured yet.'}
+        credit_minor: {type: integer, description: came from the tickets that this order replaces}
+        due_minor: {type: integer, description: the buyer has yet to pay it}
+        exchanged_minor: {type: integer, description: went to the orders that replace its tickets}
+        refunded_minor: {type: integer, description: refunds that the buyer has got}
+        refund_pending_minor: {type: integer, description: refunds that the provider is making}
+        refund_due_minor: {type: integer, description: 'refund_due_minor waits for a person: staff must pay it out, or a bank must decide a dispute.'}
+        refund_failed_minor: {type: integer, description: 'staff must retry it, or pay it out'}
+        charged_back_minor: {type: integer}
+        links: {items: {$ref: '#/components/schemas/OrderLink'}, type: array, description: 'the orders that exchanges and add-ons have linked to it, oldest first'}
         buyer: {type: string}
         name: {type: string}
         mail: {type: string}
@@ -2457,17 +2616,13 @@ components:
         billing: {$ref: '#/components/schemas/Billing', description: if an invoice was asked for}
         kind: {type: string}
         cashier: {type: string, description: who sold it at the box office}
-        invoice_due_minor: {type: integer, description: what is still to be paid of an open invoice}
         payment: {type: string}
         attempt: {type: integer}
         promo: {type: string}
         line_items: {items: {$ref: '#/components/schemas/LineItem'}, type: array}
         captured_minor: {type: integer}
-        charged_back_minor: {type: integer}
-        failed_refunds: {items: {$ref: '#/components/schemas/FailedRefund'}, type: array, description: their amounts count towards owed_minor}
-        manual_refunds: {items: {$ref: '#/components/schemas/ManualRefund'}, type: array, description: their amounts count towards refunded_minor}
-        paid_by: {$ref: '#/components/schemas/DateMove', description: 'If the tickets came from another date: the order that has paid for them, and from which their refunds come.'}
-        moved_to: {items: {$ref: '#/components/schemas/DateMove'}, type: array, description: 'the orders that replace tickets of this one, oldest first'}
+        payments: {items: {$ref: '#/components/schemas/OrderPayment'}, type: array, description: 'oldest first, like refunds'}
+        refunds: {items: {$ref: '#/components/schemas/OrderRefund'}, type: array}
         sold_with: {items: {type: string}, type: array, description: 'Only in the answer to a sale of more tickets than an order can have: the codes of the other orders, and what all cost together.'}
         sale_total_minor: {type: integer}
         tickets: {items: {$ref: '#/components/schemas/OrderTicket'}, type: array}
@@ -2479,7 +2634,7 @@ components:
         time_zone: {type: string}
       additionalProperties: false
       type: object
-      required: [order, code, event, event_name, event_title, sold_at, state, disputed, tickets_valid, seats, amount, owed_minor, refunded_minor, status, buyer, kind, captured_minor, charged_back_minor, tickets, ledger, shard, index]
+      required: [order, code, event, event_name, event_title, sold_at, status, state, disputed, tickets_valid, seats, amount, total_minor, kept_minor, paid_minor, credit_minor, due_minor, exchanged_minor, refunded_minor, refund_pending_minor, refund_due_minor, refund_failed_minor, charged_back_minor, buyer, kind, captured_minor, payments, refunds, tickets, ledger, shard, index]
       description: FoundOrder is an order with its event.
     FoundOrders:
       properties:
@@ -2495,7 +2650,7 @@ components:
     Group:
       properties:
         name: {type: string}
-        sold: {type: integer, description: 'tickets sold, less those that were never paid or have moved to another date'}
+        sold: {type: integer, description: 'tickets sold, less those that were never paid or were exchanged'}
         refunded: {type: integer, description: 'tickets refunded, whether or not their seats are back on sale'}
         off_sale: {type: integer, description: refunded tickets whose seats are not back on sale; not in Days}
         unpaid: {type: integer, description: 'tickets of orders that wait to be paid again; not in sold, and not in Days'}
@@ -2716,10 +2871,11 @@ components:
     InvoicePayment:
       properties:
         by: {type: string, description: 'cash, card or transfer, the default'}
-        expected_minor: {type: integer, description: The payment is refused with holdfast.AmountMismatch if another amount is due.}
+        amount_minor: {type: integer, description: It is refused with holdfast.AmountMismatch if less is due.}
+        reference: {type: string, description: 'such as that of the transfer; it is kept for good, so use no name'}
       additionalProperties: false
       type: object
-      description: InvoicePayment says how the money of an invoice has arrived.
+      description: InvoicePayment says how money has arrived.
     Ledger:
       properties:
         months: {items: {$ref: '#/components/schemas/LedgerMonth'}, type: array}
@@ -2779,17 +2935,6 @@ components:
       type: object
       required: [kind, amount_minor]
       description: LineItem is one part of an order's amount.
-    ManualRefund:
-      properties:
-        at: {type: string}
-        amount_minor: {type: integer}
-        by: {type: string, description: 'cash, card or transfer'}
-        author: {type: string}
-        reference: {type: string}
-      additionalProperties: false
-      type: object
-      required: [at, amount_minor, by, reference]
-      description: ManualRefund is a refund that the organizer paid outside the provider, for example by bank transfer.
     ManualRefundRequest:
       properties:
         reference: {type: string, description: the reference of your transfer; no account numbers}
@@ -2815,15 +2960,6 @@ components:
       type: object
       required: [amount_minor, currency]
       description: Money is an amount in the minor unit of its currency (cents for eur, yen for jpy).
-    MoveRequest:
-      properties:
-        date: {type: string, description: the name or the id of the other date}
-        tickets: {items: {type: string}, type: array, description: 'Each by its number in the order, its name or its id. By default all valid tickets and extras that the buyer holds.'}
-        seats: {items: {type: string}, type: array, description: 'One for each ticket that is no extra, as SECTION/ROW/NUMBER or the name of a standing section. By default the same seats as before.'}
-      additionalProperties: false
-      type: object
-      required: [date]
-      description: MoveRequest names tickets and their new date.
     None:
       properties: {}
       additionalProperties: false
@@ -2838,16 +2974,25 @@ components:
         event_title: {type: string}
         sold_at: {type: string, description: 'RFC 3339, in UTC'}
         url: {type: string, description: 'The order''s page. The buyer''s link has the tickets. Roles that may change the order get one that works for 15 minutes, and shows the page without codes or forms.'}
-        state: {type: string, enum: [capturing, paid, unpaid, refunded, cancelled]}
+        status: {type: string, description: 'The first that applies of refund_failed, disputed, refund_due, refund_pending, unpaid, invoice_open, capturing, paid, exchanged, refunded and cancelled. Pages and reports show the same.'}
+        state: {type: string, enum: [capturing, paid, unpaid, refunded, cancelled, exchanged]}
         disputed: {type: boolean}
         tickets_valid: {type: boolean, description: at least one ticket has the status valid}
         seats: {items: {$ref: '#/components/schemas/TicketSeat'}, type: array, description: 'those of the tickets, except seats that are on sale again'}
         amount: {$ref: '#/components/schemas/Money', description: as sold; refunds do not change it}
         order_fee: {$ref: '#/components/schemas/Amounts', description: it and the tickets add up to the amount}
-        owed_minor: {type: integer, description: refunds that have not reached the buyer yet}
-        refunded_minor: {type: integer, description: refunds that have}
-        failed_refund_minor: {type: integer, description: 'The part of owed_minor whose refund has failed. The organizer must try again, or repay it some other way.'}
-        status: {type: string, description: 'The state, unless refund_failed, disputed, refund_pending, invoice_open or moved applies.'}
+        total_minor: {type: integer, description: 'total_minor is what the order is worth now: its amount, less what was refunded, exchanged or charged back.'}
+        kept_minor: {type: integer, description: kept_minor is the part of the total that the organizer has kept of refunded or exchanged tickets.}
+        paid_minor: {type: integer, description: 'paid_minor is what the buyer has paid for this order, including a card payment that is not captured yet.'}
+        credit_minor: {type: integer, description: came from the tickets that this order replaces}
+        due_minor: {type: integer, description: the buyer has yet to pay it}
+        exchanged_minor: {type: integer, description: went to the orders that replace its tickets}
+        refunded_minor: {type: integer, description: refunds that the buyer has got}
+        refund_pending_minor: {type: integer, description: refunds that the provider is making}
+        refund_due_minor: {type: integer, description: 'refund_due_minor waits for a person: staff must pay it out, or a bank must decide a dispute.'}
+        refund_failed_minor: {type: integer, description: 'staff must retry it, or pay it out'}
+        charged_back_minor: {type: integer}
+        links: {items: {$ref: '#/components/schemas/OrderLink'}, type: array, description: 'the orders that exchanges and add-ons have linked to it, oldest first'}
         buyer: {type: string}
         name: {type: string}
         mail: {type: string}
@@ -2856,17 +3001,13 @@ components:
         billing: {$ref: '#/components/schemas/Billing', description: if an invoice was asked for}
         kind: {type: string}
         cashier: {type: string, description: who sold it at the box office}
-        invoice_due_minor: {type: integer, description: what is still to be paid of an open invoice}
         payment: {type: string}
         attempt: {type: integer}
         promo: {type: string}
         line_items: {items: {$ref: '#/components/schemas/LineItem'}, type: array}
         captured_minor: {type: integer}
-        charged_back_minor: {type: integer}
-        failed_refunds: {items: {$ref: '#/components/schemas/FailedRefund'}, type: array, description: their amounts count towards owed_minor}
-        manual_refunds: {items: {$ref: '#/components/schemas/ManualRefund'}, type: array, description: their amounts count towards refunded_minor}
-        paid_by: {$ref: '#/components/schemas/DateMove', description: 'If the tickets came from another date: the order that has paid for them, and from which their refunds come.'}
-        moved_to: {items: {$ref: '#/components/schemas/DateMove'}, type: array, description: 'the orders that replace tickets of this one, oldest first'}
+        payments: {items: {$ref: '#/components/schemas/OrderPayment'}, type: array, description: 'oldest first, like refunds'}
+        refunds: {items: {$ref: '#/components/schemas/OrderRefund'}, type: array}
         sold_with: {items: {type: string}, type: array, description: 'Only in the answer to a sale of more tickets than an order can have: the codes of the other orders, and what all cost together.'}
         sale_total_minor: {type: integer}
         tickets: {items: {$ref: '#/components/schemas/OrderTicket'}, type: array}
@@ -2875,13 +3016,15 @@ components:
         index: {type: integer, description: 'the log position at which it was read: the larger one is newer'}
       additionalProperties: false
       type: object
-      required: [order, code, event, event_name, event_title, sold_at, state, disputed, tickets_valid, seats, amount, owed_minor, refunded_minor, status, buyer, kind, captured_minor, charged_back_minor, tickets, ledger, shard, index]
+      required: [order, code, event, event_name, event_title, sold_at, status, state, disputed, tickets_valid, seats, amount, total_minor, kept_minor, paid_minor, credit_minor, due_minor, exchanged_minor, refunded_minor, refund_pending_minor, refund_due_minor, refund_failed_minor, charged_back_minor, buyer, kind, captured_minor, payments, refunds, tickets, ledger, shard, index]
       description: Order is an order with its buyer, its tickets and its ledger.
     OrderChange:
       properties:
         order: {$ref: '#/components/schemas/Order', description: 'As it was when the message was sent, and without its url. It has the buyer''s name, address and answers only if the webhook gets personal data.'}
-        tickets: {items: {type: string}, type: array, description: 'the names of those that were refunded, moved, passed on or returned'}
+        tickets: {items: {type: string}, type: array, description: 'the names of those that were refunded, moved, exchanged, passed on or returned'}
+        refund: {type: string, description: 'the id of the refund that it is about, which the order lists'}
         refund_minor: {type: integer, description: what the buyer gets back this time}
+        paid_minor: {type: integer, description: what has arrived for an invoice this time}
       additionalProperties: false
       type: object
       required: [order]
@@ -2894,6 +3037,18 @@ components:
       additionalProperties: false
       type: object
       description: OrderExport asks for the orders that match, as in a search.
+    OrderLink:
+      properties:
+        relation: {type: string, enum: [origin, successor, relative], description: 'What the other order is: the origin that a change has made this one from, a successor that a change of this one has made, or a more distant relative.'}
+        event: {type: string, description: 'of the other order, like order and code'}
+        order: {type: string}
+        code: {type: string}
+        tickets: {items: {type: string}, type: array, description: 'the names of the exchanged tickets, in the earlier order; none for add-ons'}
+        at: {type: string, description: 'RFC 3339, in UTC'}
+      additionalProperties: false
+      type: object
+      required: [relation, event, order, code, at]
+      description: OrderLink leads to another order of the same purchase.
     OrderList:
       properties:
         items: {items: {$ref: '#/components/schemas/Order'}, type: array}
@@ -2903,10 +3058,43 @@ components:
       type: object
       required: [items, has_more]
       description: OrderList is a page of orders.
+    OrderPayment:
+      properties:
+        number: {type: integer, description: from 1}
+        method: {type: string, enum: [online, cash, card, transfer, external]}
+        amount_minor: {type: integer, description: negative in a reversal}
+        at: {type: string}
+        author: {type: string, description: who has taken or recorded it}
+        reference: {type: string}
+        corrects: {type: integer, description: the number of the payment that it reverses or replaces}
+        reversed: {type: boolean}
+      additionalProperties: false
+      type: object
+      required: [number, method, amount_minor, at]
+      description: OrderPayment is money that the buyer has paid.
+    OrderRefund:
+      properties:
+        id: {type: string, description: unique on the site}
+        number: {type: integer}
+        state: {type: string, enum: [due, pending, at_bank, on_hold, failed, paid, offset, void], description: 'due: staff must pay it out. pending and at_bank: the provider is making it. on_hold: it waits for a dispute. failed: staff must retry it or pay it out. paid: the buyer has it. offset: a chargeback has returned the money instead. void: the payment was never captured.'}
+        method: {type: string, enum: [online, cash, card, transfer, external]}
+        amount_minor: {type: integer}
+        tickets: {items: {type: string}, type: array, description: 'names; none for goodwill, and for the difference of an exchange'}
+        payer: {type: string, description: 'the order whose payment it comes from: this one, or a linked one'}
+        granted_at: {type: string}
+        paid_at: {type: string}
+        author: {type: string, description: who has paid it out}
+        reference: {type: string}
+        effect: {type: string, description: 'of a failed refund, on the payer''s event'}
+        code: {type: string, description: 'Why it has failed: the provider''s error code, or account_disconnected.'}
+      additionalProperties: false
+      type: object
+      required: [id, number, state, method, amount_minor, payer, granted_at]
+      description: OrderRefund is money that goes back to the buyer by one method.
     OrderSearch:
       properties:
         query: {type: string, description: 'Parts of a name or an address, a seat or a row, the code of an order or a ticket, or a payment''s reference.'}
-        state: {type: string, description: 'One of capturing, paid, unpaid, refunded, cancelled, disputed, refund_pending and refund_failed.'}
+        state: {type: string, description: 'One of capturing, paid, unpaid, refunded, cancelled, exchanged, disputed, refund_due, refund_pending, refund_failed and invoice_open.'}
       additionalProperties: false
       type: object
       description: OrderSearch asks for a page of the orders that match.
@@ -2914,9 +3102,10 @@ components:
       properties:
         id: {type: string}
         name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
-        status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, moved]}
+        status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged]}
         version: {type: integer, description: rises when the ticket moves or is reissued; the code of a lower one is not valid}
         seat: {$ref: '#/components/schemas/TicketSeat'}
+        actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}
         days: {items: {type: string}, type: array, description: 'days has the names of the days on each of which it enters, if the event lists days.'}
         refunded: {type: boolean}
         passed_on: {type: boolean, description: a friend of the buyer holds it}
@@ -2926,7 +3115,7 @@ components:
         amounts: {$ref: '#/components/schemas/Amounts'}
       additionalProperties: false
       type: object
-      required: [id, name, status, version, seat, tax_bps, amounts]
+      required: [id, name, status, version, seat, actions, tax_bps, amounts]
       description: OrderTicket is a ticket as it was sold, with its current seat and status.
     Organization:
       properties:
@@ -2957,7 +3146,7 @@ components:
         free: {type: integer}
         blocked: {type: integer}
         at_ms: {type: integer, description: 'time of the figures, in Unix milliseconds on the shard''s wall clock'}
-        total: {$ref: '#/components/schemas/Group', description: 'total is the sum of all ledger entries. phases and days each split it into groups, except that days omits held seats. tiers and price_types do so together with other, which has the money that belongs to no ticket: groups named credit, kept_fees and order_fee, each only if it was booked. Extras such as parking are not tickets: their revenue is included in all these fields, but their quantities only in tiers. In price_types, their revenue is in a last element named "extras".'}
+        total: {$ref: '#/components/schemas/Group', description: 'total is the sum of all ledger entries. phases and days each split it into groups, except that days omits held seats. tiers and price_types do so together with other, which has the money that belongs to no ticket: groups named like holdfast.LedgerPartKind, each only if it was booked. Extras such as parking are not tickets: their revenue is included in all these fields, but their quantities only in tiers. In price_types, their revenue is in a last element named "extras".'}
         tiers: {items: {$ref: '#/components/schemas/Group'}, type: array}
         price_types: {items: {$ref: '#/components/schemas/Group'}, type: array}
         other: {items: {$ref: '#/components/schemas/Group'}, type: array}
@@ -3020,6 +3209,13 @@ components:
       type: object
       required: [items]
       description: PaymentAccountList has the organization's own accounts, the newest first, and then those that an operator has granted.
+    PaymentCorrection:
+      properties:
+        by: {type: string, description: 'cash, card or transfer; or none if the money of an invoice never came'}
+      additionalProperties: false
+      type: object
+      required: [by]
+      description: PaymentCorrection names a payment by its number.
     PaymentKeysRequest:
       properties:
         secret_key: {type: string, description: a restricted or secret key}
@@ -3031,6 +3227,15 @@ components:
       type: object
       required: [secret_key, webhook_secrets, publishable_key]
       description: PaymentKeysRequest has the keys of an account at Stripe.
+    Payout:
+      properties:
+        method: {type: string}
+        amount_minor: {type: integer}
+        state: {type: string, description: 'The state that the refund would have. paid: you pay it out now. failed: the payment account is disconnected.'}
+      additionalProperties: false
+      type: object
+      required: [method, amount_minor, state]
+      description: Payout is a part of a refund in a preview.
     Percentiles:
       properties:
         p50_ms: {type: number}
@@ -3092,6 +3297,18 @@ components:
       type: object
       required: [starts]
       description: Postponement has times of the venue, such as 2027-09-18 20:00.
+    PriceLine:
+      properties:
+        add_on: {type: boolean}
+        tier: {type: string}
+        price_type: {type: string}
+        price_minor: {type: integer}
+        count: {type: integer}
+        amount_minor: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [tier, price_minor, count, amount_minor]
+      description: PriceLine counts the tickets or add-ons of one kind and price.
     PriceTypeRequest:
       properties:
         buyer: {type: string, description: as given when the hold was made; none for a hold of the box office}
@@ -3277,13 +3494,20 @@ components:
       description: Receipts has the documents of an order, oldest first.
     RefundPart:
       properties:
-        kind: {type: string, description: 'ticket, order_fee, kept_fees, credit or rounding'}
+        kind: {type: string, description: 'ticket, order_fee, kept_fees, kept_price, credit, chargeback or rounding'}
         seat: {type: string, description: of a ticket}
         amount_minor: {type: integer, description: negative for what the buyer does not get}
       additionalProperties: false
       type: object
       required: [kind, amount_minor]
       description: RefundPart is a part of a refund's amount.
+    RefundPayout:
+      properties:
+        by: {type: string, description: 'cash, card or transfer, the default'}
+        reference: {type: string, description: the reference of your transfer; no account numbers}
+      additionalProperties: false
+      type: object
+      description: RefundPayout names a refund by its number or its id, and says how it was paid.
     RefundPreview:
       properties:
         amount: {$ref: '#/components/schemas/Money', description: for the buyer}
@@ -3293,7 +3517,7 @@ components:
         inside: {items: {type: string}, type: array}
         passed_on: {items: {type: string}, type: array}
         parts: {items: {$ref: '#/components/schemas/RefundPart'}, type: array, description: they add up to the amount}
-        paid_out: {type: string, enum: [cash, card, transfer], description: 'How staff pay the money out. It is empty if the provider does, or if an invoice is lowered.'}
+        payouts: {items: {$ref: '#/components/schemas/Payout'}, type: array, description: how the money goes back; the rest of the amount lowers an open invoice}
       additionalProperties: false
       type: object
       required: [amount, kept_minor, tickets, parts]
@@ -3326,13 +3550,12 @@ components:
         by: {type: string, description: 'How you have paid the money out yourself. The default is the way of a sale at the counter, and otherwise transfer.'}
         reason: {type: string, description: 'Who asked: buyer, the default, for whom the event''s rules may keep fees; or organizer.'}
         manual_reference: {type: string, description: 'The reference of your own transfer or cash payment, without the buyer''s name. The provider then refunds nothing.'}
-        owed: {type: boolean, description: 'With manual_reference: refund nothing new, but record that you have paid out what a cancellation or a return left you owing for an order that was not paid online. The order''s other tickets stay valid.'}
         command_id: {type: string, description: 'repeats the command of an unknown outcome, if it had no key'}
-        expected_minor: {type: integer, description: The Amount and the PaidOut of a preview. The refund is refused with holdfast.AmountMismatch if it would now have others.}
-        expected_paid_out: {type: string, description: 'with the expected amount: the way of paying out that the preview named, if any'}
+        expected_minor: {type: integer, description: 'The amount of a preview, and the method of its first payout with the state paid. The refund is refused with holdfast.AmountMismatch if it would now have others.'}
+        expected_paid_out: {type: string, description: 'with the expected amount: the method by which the preview had you pay out, if any'}
       additionalProperties: false
       type: object
-      description: RefundRequest has one of all, tickets and seats, or only an amount, or owed.
+      description: RefundRequest has one of all, tickets and seats, or only an amount.
     Rehearsal:
       properties:
         id: {type: string}
@@ -3732,6 +3955,45 @@ components:
       type: object
       required: [name, starts]
       description: ShowCopy says what differs in the copy.
+    Statement:
+      properties:
+        title: {type: string}
+        currency: {type: string, pattern: '^[a-z]{3}$'}
+        dates: {items: {$ref: '#/components/schemas/StatementDate'}, type: array, description: by their start}
+        prices: {items: {$ref: '#/components/schemas/PriceLine'}, type: array, description: 'prices lists what was sold at face value, without orders that were never paid. Complimentary tickets have the price 0.'}
+        face_value_minor: {type: integer, description: subtotal of the prices}
+        discounts_minor: {type: integer, description: 'promotion codes, and waived differences of exchanges'}
+        fees_added_minor: {type: integer, description: booking fees}
+        tax_added_minor: {type: integer, description: tax that the prices and fees did not include}
+        gross_sales_minor: {type: integer, description: 'subtotal: what buyers were charged'}
+        refunds_minor: {type: integer}
+        exchanges_minor: {type: integer, description: tickets given in exchange; those that replace them are sales}
+        chargebacks_minor: {type: integer}
+        gross_minor: {type: integer, description: 'subtotal: the revenue'}
+        booking_fees_minor: {type: integer, description: 'those left in the gross, without their tax'}
+        tax_minor: {type: integer, description: 'all tax in the gross, on prices and on fees'}
+        net_minor: {type: integer, description: net box office}
+        paid: {type: integer, description: 'These count tickets, and no add-ons: paid + comps − refunded − exchanged = tickets.'}
+        comps: {type: integer, description: tickets that cost nothing}
+        refunded: {type: integer}
+        exchanged: {type: integer}
+        tickets: {type: integer}
+        open_invoices_minor: {type: integer, description: the part of the gross that buyers have yet to pay}
+      additionalProperties: false
+      type: object
+      required: [title, currency, dates, prices, face_value_minor, discounts_minor, fees_added_minor, tax_added_minor, gross_sales_minor, refunds_minor, exchanges_minor, chargebacks_minor, gross_minor, booking_fees_minor, tax_minor, net_minor, paid, comps, refunded, exchanged, tickets, open_invoices_minor]
+      description: Statement is a settlement statement, in minor units.
+    StatementDate:
+      properties:
+        event: {type: string, description: its name}
+        starts: {type: string, format: date-time}
+        tickets: {type: integer}
+        gross_minor: {type: integer}
+        net_minor: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [event, tickets, gross_minor, net_minor]
+      description: StatementDate is one date's share of a statement.
     Takings:
       properties:
         day: {type: string}
@@ -3739,7 +4001,7 @@ components:
       additionalProperties: false
       type: object
       required: [day, totals]
-      description: Takings has one total for each cashier, currency and way of payment.
+      description: Takings has one total for each cashier, currency and payment method.
     TaxTotal:
       properties:
         tax_bps: {type: integer, description: 'the rate, in hundredths of a percent'}
@@ -3754,14 +4016,15 @@ components:
       properties:
         id: {type: string}
         name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
-        status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, moved]}
+        status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, exchanged]}
         version: {type: integer, description: rises when the ticket moves or is reissued; the code of a lower one is not valid}
         seat: {$ref: '#/components/schemas/TicketSeat'}
+        actions: {items: {type: string}, type: array, description: 'What its holder can do now: transfer, resell, withdraw_resale, return and exchange. What staff can: staff_exchange, staff_reseat and staff_refund.'}
         days: {items: {type: string}, type: array, description: 'days has the names of the days on each of which it enters, if the event lists days.'}
         code: {type: string, description: the text of the QR code}
       additionalProperties: false
       type: object
-      required: [id, name, status, version, seat, code]
+      required: [id, name, status, version, seat, actions, code]
       description: TicketCode is a valid ticket.
     TicketSeat:
       properties:

@@ -32,6 +32,7 @@ type bank struct {
 	pay      func(clientSecret, method string) int            // pays like the buyer's browser
 	handlers map[holdfast.EffectKind]settlement.EffectHandler // for mails and webhooks
 	shared   *checkout.DirectPayments                         // see settlement
+	worker   *settlement.Worker                               // set with shared
 }
 
 func newBank(g *testCluster) *bank {
@@ -82,6 +83,7 @@ func (b *bank) settlement() *checkout.DirectPayments {
 		settlement.Config{Client: c, Provider: b.provider, Name: "w" + b.g.t.Name(), ConcurrentEffectsMax: 4,
 			Handlers: b.handlers, Traits: func(holdfast.EventID) []byte { return []byte("key of cards") }})
 	must(b.g.t, err)
+	b.worker = w
 	var running sync.WaitGroup
 	running.Go(func() { _ = w.Run(ctx) })
 	b.g.t.Cleanup(func() {

@@ -238,8 +238,8 @@ func TestAReturnedTicketIsRefundedWhenItsSeatIsSold(t *testing.T) {
 	w.mailTo("ann@example.org", "Your refund")
 	var order orders.OrderResponse
 	b.api(w.s, "GET", apiOf(w.link, ""), nil).into(&order)
-	if order.RefundedMinor+order.OwedMinor != first.Seat.PriceMinor-150 {
-		t.Errorf("refunded %d of a ticket for %d with a fee of 150", order.RefundedMinor+order.OwedMinor, first.Seat.PriceMinor)
+	if order.RefundedMinor+order.OwedMinor() != first.Seat.PriceMinor-150 {
+		t.Errorf("refunded %d of a ticket for %d with a fee of 150", order.RefundedMinor+order.OwedMinor(), first.Seat.PriceMinor)
 	}
 	b.api(w.s, "DELETE", apiOf(w.link, "/tickets/1/return"), nil).wantError(409, "ticket_not_valid")
 }

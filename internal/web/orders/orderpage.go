@@ -3,9 +3,7 @@ package orders
 import (
 	"io"
 	"net/http"
-	"slices"
 
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/document/receipt"
@@ -19,6 +17,7 @@ var pageOrderStates = map[holdfast.OrderState]page.OrderState{
 	holdfast.OrderPaid:      page.OrderPaid,
 	holdfast.OrderUnpaid:    page.OrderUnpaid,
 	holdfast.OrderRefunded:  page.OrderRefunded,
+	holdfast.OrderExchanged: page.OrderExchanged,
 	holdfast.OrderCancelled: page.OrderCancelled,
 }
 
@@ -27,19 +26,17 @@ func (s *Service) orderPage(r *server.Request, link ticketLink) error {
 	p := r.NewPage()
 	summary := ordersummary.New(order, p.View.Event.Spec, p.View.Event.Layout)
 	v := page.OrderView{
-		Frame:        p.Frame,
-		Order:        order.ID,
-		Code:         order.Code,
-		State:        pageOrderStates[order.State],
-		Refunded:     present.Money(p, promisedRefunds(order, &p.View.Event.Spec)),
-		FailedRefund: present.Money(p, failedRefunds(order)),
-		BoughtMs:     order.SoldAt.UnixMilli(),
-		Bill:         present.Bill(p, summary.Bill),
+		Frame:      p.Frame,
+		Order:      order.ID,
+		Code:       order.Code,
+		State:      pageOrderStates[order.State],
+		Linked:     linkedOrders(p, link),
+		WasCharged: order.Balance.PaidMinor+order.Balance.CreditMinor > 0,
+		BoughtMs:   order.SoldAt.UnixMilli(),
+		Bill:       present.Bill(p, summary.Bill),
 	}
-	v.RefundIsPending = v.Refunded.AmountMinor > order.Ledger.Refunded
-	v.HasMoved = len(order.MovedTo) > 0
-	if order.PaidBy != nil {
-		v.MovedFrom = order.PaidBy.Code
+	for _, note := range ordersummary.RefundNotes(order.Refunds, order.Amount.Currency, p.Locale) {
+		v.Refunds = append(v.Refunds, page.RefundNote{Text: note.Text, IsStuck: note.State.CanBePaidOut()})
 	}
 	if order.State != holdfast.OrderUnpaid { // a new total of 0 would suggest that nothing is due
 		changes, newTotal := summary.Changes(p.Locale)
@@ -48,13 +45,11 @@ func (s *Service) orderPage(r *server.Request, link ticketLink) error {
 			v.Changes = append(v.Changes, page.Change{AtMs: c.At.UnixMilli(), Text: c.Text, Amount: c.Amount})
 		}
 	}
-	if order.State == holdfast.OrderCapturing &&
-		!slices.ContainsFunc(order.Tickets, func(t holdfast.Ticket) bool { return !t.Refunded }) {
+	if order.State == holdfast.OrderCapturing && order.Status == holdfast.StatusRefundPending && !summary.TicketsValid() {
 		v.State = page.OrderRefunded // the refund follows the capture
 	}
-	hadNoMoney := order.Amount.AmountMinor == 0 || summary.WasNeverPaid()
-	if v.State == page.OrderRefunded && hadNoMoney {
-		v.State = page.OrderCancelled
+	if v.State == page.OrderRefunded && (!v.WasCharged || order.Balance.RefundedMinor == 0) {
+		v.State = page.OrderCancelled // nothing has been refunded so far
 	}
 	if order.Disputed {
 		v.State = page.OrderDisputed
@@ -96,25 +91,17 @@ func (s *Service) addBuyersActions(p *server.PageRequest, link ticketLink, v *pa
 			v.Verify = link.verifyPath(0)
 		}
 	}
+	mayExchange := order.AllowsAny(holdfast.MayExchange, s.cfg.Now())
+	if (mayExchange || order.MayBuyAddOns) && (s.canMailTickets() || s.mayChange(p.Request, link)) {
+		v.Change = &page.Link{Text: p.Locale.Text("Buy add-ons"), URL: ChangePath(order.ID, "", link.token)}
+		if mayExchange && order.MayBuyAddOns {
+			v.Change.Text = p.Locale.Text("Exchange tickets or buy add-ons")
+		} else if mayExchange {
+			v.Change.Text = p.Locale.Text("Exchange or upgrade tickets")
+		}
+	}
 	if s.canMailTickets() {
 		v.MailAgain = mailOrderPath(order.ID, link.token)
 		v.MayChangeMail = s.isBuyerOf(p.Request, &order)
 	}
-}
-
-// promisedRefunds returns the amount that the buyer has received back or will receive automatically. It excludes money
-// that the organizer still has to return by hand.
-func promisedRefunds(o holdfast.Order, spec *eventspec.Spec) int64 {
-	if o.SaleKind.ByStaff() || !spec.PaymentRules.Enabled() {
-		return o.Ledger.Refunded
-	}
-	return o.Ledger.Refunded + o.Ledger.Owed - failedRefunds(o)
-}
-
-// failedRefunds returns the amount that could not be refunded.
-func failedRefunds(o holdfast.Order) (minor int64) {
-	for _, r := range o.FailedRefunds {
-		minor += r.AmountMinor
-	}
-	return minor
 }

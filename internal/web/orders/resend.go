@@ -62,6 +62,9 @@ func (s *Service) mailOrder(r *server.Request, order *holdfast.Order) error {
 	if !address.IsZero() {
 		var err error
 		contact, err = s.cfg.Persons.ChangeMail(r.Context(), s.cfg.Client, r.Event.Ref, order.ID, address)
+		if err == nil {
+			err = s.changeLinkedAddresses(r, order, address)
+		}
 		if err != nil {
 			return err
 		}

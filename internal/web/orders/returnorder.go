@@ -1,11 +1,8 @@
 package orders
 
 import (
-	"slices"
-
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
-	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -14,11 +11,7 @@ import (
 func (s *Service) returnForm(p *server.PageRequest, link ticketLink) (action, deadline string) {
 	o := link.order
 	spec := &p.View.Event.Spec
-	summary := ordersummary.New(o, *spec, p.View.Event.Layout)
-	returnable := func(t holdfast.Ticket) bool {
-		return t.Valid() && t.Holder.IsZero() && t.ScannedAt.IsZero() || t.Status == holdfast.TicketReturned
-	}
-	if !slices.ContainsFunc(o.Tickets, returnable) || summary.PaidExternally || !s.cfg.Now().Before(o.ReturnUntil) {
+	if !o.AllowsAny(holdfast.MayReturn, s.cfg.Now()) {
 		return "", ""
 	}
 	return link.path("/return"), eventinfo.Date(o.ReturnUntil.UnixMilli(), spec, p.Locale)

@@ -19,9 +19,11 @@ func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("POST /api/v1/orders/{order}/accept", server.Viewer, s.withOffer(s.postAccept))
 
 	routes.Add("POST "+checkout.SettlementPath+checkout.ActionTickets, server.Forwarded, s.signTickets)
+	routes.Add("POST "+checkout.SettlementPath+checkout.ActionCopyBuyer, server.Forwarded, s.copyBuyerForEdge)
 	routes.Add("GET /o/{order}", server.Buyer, s.orStaffLink(s.orderPage, s.withTickets(s.ticketsPage)))
 	routes.Add("GET /o/{order}/tickets/{number}", server.Viewer, s.withHeldTicket(s.changeTicketPage, verifyFirst))
 	routes.Add("POST /o/{order}/tickets/{number}", server.Viewer, s.withHeldTicket(s.changeTicketForm, verifyFirst))
+	routes.Add("GET /o/{order}/linked/{linked}", server.Buyer, s.WithProvenBuyerPage(s.openLinkedOrder))
 	routes.Add("GET /o/{order}/verify", server.Viewer, s.withTickets(s.verifyPage))
 	routes.Add("POST /o/{order}/verify", server.Viewer, s.withTickets(s.verifyForm))
 	routes.Add("GET /o/{order}/accept", server.Viewer, s.withOffer(s.acceptPage))

@@ -122,6 +122,9 @@ func (s *Service) getTickets(r *server.Request, link ticketLink) error {
 			Code:   t.Code,
 		}
 		shown.Seat.PriceMinor = t.Price.AmountMinor // a friend does not see it
+		if link.only != 0 {
+			shown.Actions = slices.DeleteFunc(shown.Actions, func(name string) bool { return name != "transfer" })
+		}
 		choices := s.choicesFor(r, link, t.Ticket.Ticket)
 		shown.CanPassOn = choices.passOn
 		shown.CanReturn = choices.canReturn

@@ -33,17 +33,13 @@ func (s *Service) choicesFor(r *server.Request, link ticketLink, t holdfast.Tick
 	if !link.holds(t) || link.ofStaff {
 		return c
 	}
-	event := r.Event.Settings()
 	now := s.cfg.Now()
-	spec := &event.Spec
-	usable := t.Valid() && t.ScannedAt.IsZero()
 	if t.Valid() {
 		c.offer, _ = link.order.OpenOffer(t.Number, now)
 	}
-	c.passOn = usable && s.canMailTickets() && spec.Transfers.IsOpen(spec, now.UnixMilli())
-	c.canReturn = usable && link.only == 0 && link.order.PaidBy == nil && spec.Resale.IsOpen(spec, now.UnixMilli()) &&
-		!ordersummary.New(link.order, *spec, event.Layout).PaidExternally
-	c.returned = t.Status == holdfast.TicketReturned && !spec.IsOver(now.UnixMilli())
+	c.passOn = s.canMailTickets() && link.order.Allows(t, holdfast.MayTransfer, now)
+	c.canReturn = link.order.Allows(t, holdfast.MayResell, now)
+	c.returned = link.order.Allows(t, holdfast.MayWithdrawResale, now) && !r.Event.Spec().IsOver(now.UnixMilli())
 	return c
 }
 

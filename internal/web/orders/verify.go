@@ -29,7 +29,7 @@ const cookieCode = "hf_verified"
 
 var (
 	errNotVerified = apierror.New(http.StatusForbidden, "verification_required",
-		"the link alone cannot pass on or return tickets; nothing was changed: use the browser or the secret with "+
+		"the link alone cannot pass on, exchange or return tickets; nothing was changed: use the browser or the secret with "+
 			"which they were bought, or ask for a code by mail")
 	errOtherAddress = apierror.InvalidInput("mail", "mail_not_of_tickets",
 		"these tickets were not sent to this address")
@@ -77,7 +77,7 @@ func (s *Service) mailCode(r *server.Request, link ticketLink, typed string) err
 	l := r.Language()
 	letter := s.cfg.Mailer.Letter(r)
 	letter.Subject = l.Text("Your confirmation code")
-	letter.Paragraphs = []string{l.Text("Enter this code to pass on or return your tickets. It works for 30 minutes.")}
+	letter.Paragraphs = []string{l.Text("Enter this code to pass on, exchange or return your tickets. It works for 30 minutes.")}
 	letter.Code = s.cfg.Secret.VerificationCode(codeSubject(r, link), s.cfg.Now())
 	letter.Footnote = l.Text("Do not tell it to anyone. If you did not ask for it, someone else has the link to your tickets.")
 	s.cfg.Mailer.LinkSent(r, string(codeSubject(r, link)))

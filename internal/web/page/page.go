@@ -42,7 +42,7 @@ type Pages struct {
 // pageNames lists the pages. Each has a template of the same name.
 var pageNames = []string{
 	"list", "show", "event", "queue", "wish", "seats", "ticketlist", "checkout", "expired", "order", "change-ticket", "accept", "holder",
-	"verify",
+	"verify", "change", "change-review",
 	"waitlist", "ballot", "find", "draw", "confirm", "error",
 }
 

@@ -358,6 +358,8 @@ type CheckoutView struct {
 	// Confirm is the URL that the page polls for the result of the payment. If it is empty, the page polls the hold's
 	// URL.
 	Confirm string
+
+	GiveUp string // the form action that gives up a change of an order, or empty
 }
 
 // ExpiredView tells a buyer that their time has run out: /e/EVENT/time.
@@ -406,6 +408,7 @@ const (
 	OrderRefunded  OrderState = 3
 	OrderCancelled OrderState = 4
 	OrderDisputed  OrderState = 5
+	OrderExchanged OrderState = 6
 )
 
 // OrderView is an order with its tickets: /o/ORDER.
@@ -415,26 +418,22 @@ type OrderView struct {
 	Verify       string // if it is set, the visitor must go to this page before returning the order
 	CannotVerify bool   // the visitor would have to, but the site sends no mail
 	TicketList
-	Order holdfast.OrderID
-	Code  holdfast.OrderCode
-	State OrderState
-	Bill  // as sold
-	// MovedFrom is the code of the order that has paid for the tickets, if they came from another date. HasMoved is true if
-	// tickets of this order have gone to another date.
-	MovedFrom holdfast.OrderCode
-	HasMoved  bool
+	Order  holdfast.OrderID
+	Code   holdfast.OrderCode
+	State  OrderState
+	Bill          // as sold
+	Linked []Link // the other orders of the purchase; without URLs for staff
+	Change *Link  // to the page of exchanges and add-ons; may be nil
 	// Changes lists refunds and the like. With Total they add up to NewTotal.
-	Changes         []Change
-	NewTotal        holdfast.Money
-	Refunded        holdfast.Money
-	RefundIsPending bool     // some of Refunded has not left yet
-	Receipts        []Link   // the PDFs of the receipt and the credit notes, oldest first
-	Reminder        []string // the sentences that ask for the payment of an open invoice
-	// FailedRefund is the amount whose refund failed. The organizer must repay it some other way.
-	FailedRefund  holdfast.Money
-	Mail          string // masked, such as a…@example.org; may be empty
-	MailAgain     string // form action to resend the tickets; empty if unavailable
-	MayChangeMail bool   // the form of MailAgain also takes another address
+	Changes       []Change
+	NewTotal      holdfast.Money
+	Refunds       []RefundNote
+	WasCharged    bool
+	Receipts      []Link   // the PDFs of the receipt and the credit notes, oldest first
+	Reminder      []string // the sentences that ask for the payment of an open invoice
+	Mail          string   // masked, such as a…@example.org; may be empty
+	MailAgain     string   // form action to resend the tickets; empty if unavailable
+	MayChangeMail bool     // the form of MailAgain also takes another address
 	// Return is the URL of the form that returns the tickets of a postponed event, and ReturnUntil is the deadline.
 	// Both are empty if the tickets cannot be returned.
 	Return, ReturnUntil string
@@ -443,6 +442,12 @@ type OrderView struct {
 	PayAgain            *Link
 	PayAgainRemainingMs int64
 	BoughtMs            int64 // time of the sale, Unix milliseconds
+}
+
+// RefundNote says where refunded money is.
+type RefundNote struct {
+	Text    string
+	IsStuck bool // it waits for the organizer
 }
 
 // Change is a change of an order's amount after the sale, such as a refund.

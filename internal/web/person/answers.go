@@ -106,3 +106,23 @@ func AnswersOf(o *holdfast.Order, seats []holdfast.SeatIndex, buyer Person, frie
 	}
 	return append(list, buyer.Answers.List(nil)...)
 }
+
+// AfterChange returns the buyer of the order that a change makes. old has the tickets that end. seats begins with one seat for
+// each of them that is no add-on, which gets its answers.
+func (p Person) AfterChange(old []holdfast.Ticket, seats []holdfast.SeatIndex) Person {
+	var before []holdfast.SeatIndex
+	for _, t := range old {
+		if !t.Extra {
+			before = append(before, t.Seat)
+		}
+	}
+	answers := p.Answers.List(before)
+	for i, a := range answers {
+		if at := slices.Index(before, a.Seat); at >= 0 {
+			answers[i].Seat = seats[at]
+		}
+	}
+	buyer := Person{Mail: p.Mail, Name: p.Name, Language: p.Language, Billing: p.Billing}
+	buyer.Answers, _ = NewAnswers(answers) // cannot fail: they are no more than before
+	return buyer
+}

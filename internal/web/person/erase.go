@@ -52,6 +52,70 @@ func (v *Vault) FindByMail(
 	return found, nil
 }
 
+// Record names the personal data of an order, a hold, a transfer, or an entry of a waitlist or a ballot.
+type Record struct {
+	Event holdfast.EventID
+	Hold  holdfast.HoldID
+}
+
+// Records lists what is to be erased.
+type Records []Record
+
+// ErasuresPerCallMax is how many holds Store.ErasePersons takes.
+const ErasuresPerCallMax = 1000
+
+// Add appends holds of one event. It does not look for repeats.
+func (all *Records) Add(event holdfast.EventID, holds ...holdfast.HoldID) {
+	for _, hold := range holds {
+		*all = append(*all, Record{event, hold})
+	}
+}
+
+// AddOrder adds an order, and all orders and the hold that changes have linked to it, unless they are listed already.
+func (all *Records) AddOrder(o *holdfast.Order) {
+	for _, link := range append(slices.Clone(o.Links), holdfast.OrderLink{Event: o.Event.ID, Order: o.ID}) {
+		if !slices.Contains(*all, Record{link.Event, link.Order.Hold()}) {
+			all.Add(link.Event, link.Order.Hold())
+		}
+	}
+}
+
+// Holds returns the holds of the records.
+func (all Records) Holds() (holds []holdfast.HoldID) {
+	for _, r := range all {
+		holds = append(holds, r.Hold)
+	}
+	return holds
+}
+
+// Events returns the events of the records, each once.
+func (all Records) Events() (events []holdfast.EventID) {
+	for _, r := range all {
+		if !slices.Contains(events, r.Event) {
+			events = append(events, r.Event)
+		}
+	}
+	return events
+}
+
+// FindEverywhere is FindByMail for all events of an organization, or of the site if that is empty.
+func (v *Vault) FindEverywhere(ctx context.Context, c *client.Client, mail email.Address, organization string) (
+	found Records, _ error,
+) {
+	events, err := v.EventsToErase(ctx, c, mail, organization)
+	if err != nil {
+		return nil, err
+	}
+	for _, event := range events {
+		holds, err := v.FindByMail(ctx, c, event, mail)
+		if err != nil {
+			return nil, err
+		}
+		found.Add(event.ID, holds...)
+	}
+	return found, nil
+}
+
 // AbandonedHolds returns the holds whose buyer entered personal data but never bought: the hold has ended without an
 // order, and no pending payment could still create one. Offers of tickets that have ended without being accepted count
 // too. It examines at most max holds. Beyond those, it returns all entries of ballots that were withdrawn, refused or have ended.

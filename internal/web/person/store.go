@@ -151,6 +151,16 @@ func (f Erasure) Complete() bool {
 	return len(f.Members) > 0 && !slices.ContainsFunc(f.Members, func(m MemberErasure) bool { return m.Err != nil })
 }
 
+// CheckMajority returns an error of kind holdfast.Unavailable unless most members have destroyed the keys. Only then is the
+// data certainly unreadable.
+func (f Erasure) CheckMajority() error {
+	confirmed := slices.DeleteFunc(slices.Clone(f.Members), func(m MemberErasure) bool { return m.Err != nil })
+	if 2*len(confirmed) <= len(f.Members) {
+		return &holdfast.Error{Kind: holdfast.Unavailable, Op: "erase persons", Message: "too few nodes have answered: try again"}
+	}
+	return nil
+}
+
 // ErasePersons permanently erases the buyers' personal data for the given holds and their orders, by destroying the
 // encryption keys. It sends one request to each member and reports which members succeeded. An unreachable member
 // learns of the erasure from the others later. To confirm that all members have erased the keys, call ErasePersons

@@ -246,7 +246,7 @@ func Extras(p *server.PageRequest, units []holdfast.SeatIndex) (all []page.Extra
 	for _, section := range e.Spec.Extras() {
 		tier := e.Spec.Sections[section].Tier.Index()
 		extra := page.Extra{
-			Field: fmt.Sprint("extra-", section),
+			Field: ExtraField(section),
 			Name:  e.Spec.Tiers[tier].Name,
 			Price: e.FullPrice(tier, 0),
 			Days:  eventinfo.Days(&e.Spec, e.Spec.Tiers[tier].Days),
@@ -265,3 +265,6 @@ func Extras(p *server.PageRequest, units []holdfast.SeatIndex) (all []page.Extra
 	}
 	return all
 }
+
+// ExtraField returns the name of the form field for the quantity of an add-on.
+func ExtraField(section holdfast.SectionIndex) string { return fmt.Sprint("extra-", section) }

@@ -39,7 +39,8 @@ func playCounter(s *script) {
 	cash := sell(holdfast.SoldForCash, 0, 1)
 	paid := sell(holdfast.SoldByInvoice, 2)
 	unpaid := sell(holdfast.SoldByInvoice, 3)
-	s.send(holdfast.OK, &command.MarkInvoicePaid{Order: paid})
+	s.send(holdfast.OK, &command.RecordPayment{Order: paid, AmountMinor: price / 2})
+	s.send(holdfast.OK, &command.RecordPayment{Order: paid})
 	s.send(holdfast.InvoiceNotOpen, &command.CancelInvoice{Order: paid})
 	s.send(holdfast.OK, &command.CancelInvoice{Order: unpaid})
 	s.send(holdfast.OK, &command.Refund{Order: cash, Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{1},
@@ -71,6 +72,6 @@ func playCounter(s *script) {
 		}
 		return nil
 	})
-	s.expect("the takings", sum, fmt.Sprintf("[{ card eur 1 2 %[2]d 0 0} { cash eur 1 2 %[2]d 0 %[1]d} "+
-		"{ complimentary eur 1 1 0 0 0} { invoice eur 2 2 %[2]d 0 %[1]d} { transfer eur 0 0 0 %[1]d 0}]", price, 2*price))
+	s.expect("the takings", sum, fmt.Sprintf("[{ card eur 1 2 %[2]d 0 0 0} { cash eur 1 2 %[2]d 0 0 %[1]d} "+
+		"{ complimentary eur 1 1 0 0 0 0} { invoice eur 2 2 %[2]d 0 0 %[1]d} { transfer eur 0 0 0 %[1]d 0 0}]", price, 2*price))
 }

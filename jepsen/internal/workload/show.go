@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// playShow sells two dates of a show. They must share a code and a buyer's limit. One of two tickets moves to the other
+// playShow sells two dates of a show. They must share a code and a buyer's limit. One of two tickets is exchanged for the other
 // date, and when that is cancelled, the payment for the first date must give back the price of that ticket.
 func playShow(s *script) {
 	var dates [2]holdfast.EventRef
@@ -51,18 +51,17 @@ func playShow(s *script) {
 	s.event = dates[1]
 	s.hold(holdfast.CodeUsedUp, code, 0)
 	s.send(holdfast.BuyerOverLimit, &command.Hold{Buyer: p.buyer, Selections: seat(0)})
-	hold := &command.StaffHold{Selections: seat(3)}
+	hold := &command.StaffHold{Selections: seat(3),
+		Change: command.OrderChange{Order: p.hold.Order(), Tickets: []holdfast.TicketNumber{2}}}
 	s.send(holdfast.OK, hold)
-
-	s.event = dates[0]
 	to := holdfast.HoldID(hold.ID)
-	s.send(holdfast.OK, &command.MoveTickets{Order: p.hold.Order(), Tickets: []holdfast.TicketNumber{2}, To: to})
-	s.expect("the tickets of both dates", append(statuses(0, p.hold), statuses(1, to)...), "[valid moved valid]")
+	s.send(holdfast.OK, &command.ChangeOrder{Order: p.hold.Order(), Hold: to})
+	s.expect("the tickets of both dates", append(statuses(0, p.hold), statuses(1, to)...), "[valid exchanged valid]")
 
 	s.event = dates[1]
 	s.send(holdfast.OK, &command.CancelEvent{Confirm: true})
 	s.event = dates[0]
 	s.complete(holdfast.EffectRefund, purchase{hold: p.hold, seats: p.seats[1:]})
 	s.expect("the tickets after the cancellation", append(statuses(0, p.hold), statuses(1, to)...),
-		"[valid moved event_cancelled]")
+		"[valid exchanged event_cancelled]")
 }

@@ -123,7 +123,7 @@ export class Door extends EventTarget {
         t.version = Math.max(t.version ?? 0, scan.version ?? 0);
       } else if (scan.sentAt && scan.answer.other_door) {
         Object.assign(t, { door: scan.answer.other_door, since: Date.parse(scan.answer.other_at) / 1000 });
-      } else if (scan.sentAt && ["refunded", "on_resale", "moved", "cancelled"].includes(scan.answer.verdict)) {
+      } else if (scan.sentAt && ["refunded", "on_resale", "exchanged", "cancelled"].includes(scan.answer.verdict)) {
         t.refusal = scan.answer.verdict;
       }
     }

@@ -41,8 +41,7 @@ func Order() page.OrderView {
 		BoughtMs:      instant,
 		Code:          1_234_567_890,
 		Bill:          bill(),
-		Refunded:      euros(0),
-		FailedRefund:  euros(0),
+		WasCharged:    true,
 	}
 	for i, s := range seats() {
 		s.Price = euros(9100) // with its fee
@@ -86,16 +85,16 @@ func orders() []State {
 		}),
 		order("refunded", func(v *page.OrderView) {
 			v.State = page.OrderRefunded
-			v.Refunded = euros(18_200)
+			v.Refunds = []page.RefundNote{{Text: "We have refunded €182.00."}}
 			invalidate(v, "Refunded")
 		}),
 		order("refund-failed", func(v *page.OrderView) {
-			v.State = page.OrderRefunded
-			v.FailedRefund = euros(18_200)
+			v.State = page.OrderCancelled
+			v.Refunds = []page.RefundNote{{Text: "Your refund of €182.00 could not be sent.", IsStuck: true}}
 			invalidate(v, "Refunded")
 		}),
 		order("partly-refunded", func(v *page.OrderView) {
-			v.Refunded = euros(9100)
+			v.Refunds = []page.RefundNote{{Text: "We have refunded €91.00."}}
 			v.NewTotal = euros(9100)
 			v.Tickets[1].InvalidReason = "Refunded"
 			v.Receipts = []page.Link{{Text: "Receipt E7-000012", URL: "/o/1/receipts.pdf?number=E7-000012"},
@@ -106,12 +105,33 @@ func orders() []State {
 		}),
 		order("cancelled", func(v *page.OrderView) {
 			v.State = page.OrderCancelled
+			v.WasCharged = false
 			invalidate(v, "Cancelled")
 		}),
 		order("disputed", func(v *page.OrderView) {
 			v.State = page.OrderDisputed
 			invalidate(v, "Payment disputed")
 		}),
+		order("changeable", func(v *page.OrderView) {
+			v.Change = &page.Link{Text: "Exchange tickets or buy add-ons", URL: "/o/1/change"}
+		}),
+		order("exchanged", func(v *page.OrderView) {
+			v.State = page.OrderExchanged
+			v.Linked = []page.Link{{Text: "Your new tickets are in order K7M3QXA", URL: "/o/1/linked/2"}}
+			invalidate(v, "Exchanged")
+		}),
+		variants("change-", (*page.Pages).Change, func() page.ChangeView {
+			return page.ChangeView{Frame: frame(), Event: Head(), Date: "friday", Action: "/o/1/change", Order: "/o/1",
+				Dates:   []page.Option{{Value: "friday", Text: "Friday"}, {Value: "saturday", Text: "Saturday"}},
+				Tickets: []page.Option{{Value: "1", Text: "Stalls centre, row F, seat 12", Price: euros(9100)}},
+				Targets: []page.Option{{Value: "tier:Box", Text: "Box", Note: "Best available seats", Price: euros(12_000)}},
+				Extras:  []page.Extra{{Field: "extra-4", Name: "Parking", Price: euros(1200), Max: 2}}}
+		})("choice", func(*page.ChangeView) {}),
+		variants("change-", (*page.Pages).ChangeReview, func() page.ChangeReviewView {
+			return page.ChangeReviewView{Frame: frame(), Event: Head(), Action: "/o/1/change/2", Seats: seats()[:1],
+				Ending: []string{"Balcony, row A, seat 1"}, New: euros(9100), Old: euros(-4000), Amount: euros(5100),
+				DifferenceMinor: 5100, RemainingMs: 400_000}
+		})("review", func(*page.ChangeReviewView) {}),
 	}
 }
 

@@ -1,0 +1,52 @@
+package client
+
+import (
+	"context"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+)
+
+// ChangeRequest asks for a buyer's change of their order.
+type ChangeRequest struct {
+	Event holdfast.EventRef // the date of the new seats: the order's, or another of its show
+	Order holdfast.OrderID
+	// Replaces are the tickets that end. Selections must have as many tickets, and can have add-ons.
+	Replaces   []holdfast.TicketNumber
+	Selections []Selection
+}
+
+// HoldChange reserves what a buyer wants in an exchange, or add-ons for their order, and ends the hold of any earlier
+// change of that order. The caller must have checked that the request is the buyer's. GetHold then has the difference in
+// Hold.Change. The hold is paid and sold like any other, with automatic capture; the old tickets are valid until that sale.
+func (c *Client) HoldChange(ctx context.Context, req ChangeRequest) (holdfast.Hold, error) {
+	result, err := c.conn().SubmitNamed(ctx, "hold", req.Event, func(e *view.Event) (command.Command, error) {
+		s, err := resolve(e, "", req.Selections)
+		return &command.HoldChange{Change: command.OrderChange{Order: req.Order, Tickets: req.Replaces},
+			Selections: countSeats(s.selections), SpecVersion: s.specVersion}, err
+	})
+	return c.conn().HoldFromResult(ctx, &result, err, result.Hold.StaffBuyer(), holdfast.HoldHeld)
+}
+
+// PreviewChange returns what a change at the box office would cost, and holds nothing. method is how staff would take or
+// pay out the difference, or 0. If the change would be refused, the error is a *holdfast.Refusal.
+func (c *Client) PreviewChange(ctx context.Context, req StaffHoldRequest, method holdfast.PaymentMethod, waive bool) (
+	quote holdfast.ChangeQuote, _ error,
+) {
+	e, err := c.Event(ctx, req.Event)
+	if err != nil {
+		return quote, err
+	}
+	hold, err := req.command(command.Header{}, &e)
+	if err != nil {
+		return quote, err
+	}
+	quote, err = conn.Ask(ctx, c, e.EventRef, query.ChangePreview, query.ChangeRequest{Hold: *hold, Method: method, Waive: waive})
+	if err == nil && quote.Refused > holdfast.OK {
+		err = &holdfast.Refusal{Op: "change order", Outcome: quote.Refused}
+	}
+	return quote, err
+}

@@ -1,0 +1,93 @@
+package organizer
+
+// This file has the payments and refunds of an order, and what staff can record about them. Amounts are in minor units of the
+// order's currency, and times are RFC 3339, in UTC.
+
+// OrderPayment is money that the buyer has paid. It never changes: a correction adds one payment that reverses it, and one
+// that replaces it.
+type OrderPayment struct {
+	Number      uint16 `json:"number"` // from 1
+	Method      string `json:"method" jsonschema:"enum=online,enum=cash,enum=card,enum=transfer,enum=external"`
+	AmountMinor int64  `json:"amount_minor"` // negative in a reversal
+	At          string `json:"at"`
+	Author      string `json:"author,omitempty"` // who has taken or recorded it
+	Reference   string `json:"reference,omitempty"`
+	Corrects    uint16 `json:"corrects,omitempty"` // the number of the payment that it reverses or replaces
+	Reversed    bool   `json:"reversed,omitempty"`
+}
+
+// OrderRefund is money that goes back to the buyer by one method.
+type OrderRefund struct {
+	ID     string `json:"id"` // unique on the site
+	Number uint16 `json:"number"`
+	// due: staff must pay it out. pending and at_bank: the provider is making it. on_hold: it waits for a dispute. failed:
+	// staff must retry it or pay it out. paid: the buyer has it. offset: a chargeback has returned the money instead. void: the
+	// payment was never captured.
+	State       string   `json:"state" jsonschema:"enum=due,enum=pending,enum=at_bank,enum=on_hold,enum=failed,enum=paid,enum=offset,enum=void"`
+	Method      string   `json:"method" jsonschema:"enum=online,enum=cash,enum=card,enum=transfer,enum=external"`
+	AmountMinor int64    `json:"amount_minor"`
+	Tickets     []string `json:"tickets,omitempty"` // names; none for goodwill, and for the difference of an exchange
+	Payer       string   `json:"payer"`             // the order whose payment it comes from: this one, or a linked one
+	GrantedAt   string   `json:"granted_at"`
+	PaidAt      string   `json:"paid_at,omitempty"`
+	Author      string   `json:"author,omitempty"` // who has paid it out
+	Reference   string   `json:"reference,omitempty"`
+	Effect      string   `json:"effect,omitempty"` // of a failed refund, on the payer's event
+	// Why it has failed: the provider's error code, or account_disconnected.
+	Code string `json:"code,omitempty"`
+}
+
+// Payout is a part of a refund in a preview.
+type Payout struct {
+	Method      string `json:"method"`
+	AmountMinor int64  `json:"amount_minor"`
+	// The state that the refund would have. paid: you pay it out now. failed: the payment account is disconnected.
+	State string `json:"state"`
+}
+
+// RecordPayment is refused with holdfast.InvoiceNotOpen if the order has no open invoice. The buyer gets an email.
+var RecordPayment = define[InvoicePayment, Order](Row{Name: "recordPayment",
+	Route: "POST /events/{event}/orders/{order}/payments", Roles: SeatManagers, Command: "order mark-paid",
+	Summary: "Record that money for an open invoice has arrived, all of it or a part",
+	Example: `holdfast order mark-paid hamlet K7M3QXA --amount 150.00 --reference "SEPA 0047"`,
+})
+
+// InvoicePayment says how money has arrived. It counts in the caller's cash report of today.
+type InvoicePayment struct {
+	OrderAction
+	By string `json:"by,omitempty" help:"cash, card or transfer, the default"`
+	// It is refused with holdfast.AmountMismatch if less is due.
+	AmountMinor *int64 `json:"amount_minor,omitempty" help:"what has arrived, such as 150.00; by default all that is due"`
+	Reference   string `json:"reference,omitempty" help:"such as that of the transfer; it is kept for good, so use no name"`
+}
+
+// CorrectPayment changes no seat and no ticket. The cash report of the cashier who took the payment shows it today.
+var CorrectPayment = define[PaymentCorrection, Order](Row{Name: "correctPayment",
+	Route: "POST /events/{event}/orders/{order}/payments/{payment}/correct", Roles: SeatManagers,
+	Command: "order correct-payment",
+	Summary: "Correct the method of a payment that staff have taken",
+	Example: "holdfast order correct-payment hamlet K7M3QXA 1 --by card",
+})
+
+// PaymentCorrection names a payment by its number.
+type PaymentCorrection struct {
+	OrderAction
+	Payment string `json:"-" path:"payment"`
+	By      string `json:"by" cli:",required" help:"cash, card or transfer; or none if the money of an invoice never came"`
+}
+
+// PayOutRefund records that staff have paid a refund that was due or has failed. It moves no money.
+var PayOutRefund = define[RefundPayout, Order](Row{Name: "payOutRefund",
+	Route: "POST /events/{event}/orders/{order}/refunds/{refund}/pay-out", Roles: OrderEditors, Command: "order pay-out",
+	Summary: "Record that you have paid out a refund that was due or has failed",
+	Help:    `For a failed refund, first look at the payment provider whether it was made after all.`,
+	Example: `holdfast order pay-out hamlet K7M3QXA 1 --by transfer --reference "SEPA 0048"`,
+})
+
+// RefundPayout names a refund by its number or its id, and says how it was paid.
+type RefundPayout struct {
+	OrderAction
+	Refund    string `json:"-" path:"refund"`
+	By        string `json:"by,omitempty" help:"cash, card or transfer, the default"`
+	Reference string `json:"reference,omitempty" help:"the reference of your transfer; no account numbers"`
+}

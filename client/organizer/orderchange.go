@@ -1,0 +1,83 @@
+package organizer
+
+import "github.com/holdfast-db/holdfast/fsm/holdfast"
+
+// This file has the changes of an order: see docs/organizers/exchanges.md.
+
+// ChangeOrder exchanges tickets, or adds add-ons, and returns the new order, which is linked to the old one and emailed to
+// the buyer. The old tickets end in the same step.
+var ChangeOrder = define[ChangeRequest, Order](Row{Name: "changeOrder",
+	Route: "POST /events/{event}/orders/{order}/changes", Roles: OrderEditors, Command: "order exchange",
+	Summary: "Exchange tickets for other seats, days or dates, or sell add-ons for an order",
+	Needs:   MasterKeys,
+	Help: `What was paid for the old tickets counts towards the new ones. If they cost more, say with --by how you have taken
+the difference. If they cost less, it goes back the way it came. With --waive no money moves. "order quote" shows the
+difference first.`,
+	Example: `holdfast order exchange hamlet K7M3QXA --ticket 2 --seat Stalls/C/7 --by cash --difference 15.00
+holdfast order exchange hamlet-2027-03-12-1930 K7M3QXA --all --date hamlet-2027-03-13-1930 --waive
+holdfast order exchange hamlet K7M3QXA --extra Parking=1 --by card`,
+})
+
+// PreviewChange returns what ChangeOrder would do now. It holds and changes nothing.
+var PreviewChange = define[ChangeRequest, ChangePreview](Row{Name: "previewChange",
+	Route: "POST /events/{event}/orders/{order}/changes/preview", Roles: OrderEditors, Command: "order quote",
+	Summary: "Show what an exchange or add-ons would cost",
+})
+
+// ChangeRequest names the tickets that end, and selects one new seat for each, and any add-ons. For another date, the
+// selection defaults to the same seats and add-ons.
+type ChangeRequest struct {
+	OrderAction
+	Tickets []string `json:"tickets,omitempty" cli:"ticket" help:"a ticket or add-on that ends, by its number, name or id"`
+	All     bool     `json:"all,omitempty" help:"all valid tickets and add-ons that the buyer holds"`
+	Date    string   `json:"date,omitempty" help:"the name or the id of another date of the show"`
+	Selection
+	PriceTypes []string `json:"price_types,omitempty" cli:"price-type,commas" help:"of the new tickets; by default those of the old ones"`
+
+	By    string `json:"by,omitempty" help:"how you have taken the difference, or paid it out: cash, card or transfer"`
+	Waive bool   `json:"waive,omitempty" help:"charge and refund nothing"`
+	// The change is refused with holdfast.AmountMismatch if the difference is another now.
+	DifferenceMinor *int64 `json:"difference_minor,omitempty" help:"refuse it unless this is the difference, as in a preview"`
+}
+
+// ChangePreview is what a change would do.
+type ChangePreview struct {
+	Date     string            `json:"date"`              // the name of the date of the new seats
+	Tickets  []string          `json:"tickets,omitempty"` // the names of those that end
+	Seats    []Seat            `json:"seats"`             // the new seats and add-ons
+	Currency holdfast.Currency `json:"currency"`
+	OldMinor int64             `json:"old_minor"` // what was paid for the tickets that end, and is not refunded
+	NewMinor int64             `json:"new_minor"` // what the new ones cost, with fees and tax
+	// What the buyer pays or, if it is negative, gets back. It is 0 if it is waived.
+	DifferenceMinor int64    `json:"difference_minor"`
+	Payouts         []Payout `json:"payouts,omitempty"` // how a negative difference goes back
+}
+
+// ChangeDate is ChangeOrder for another date, with the difference waived.
+var ChangeDate = define[DateChange, Order](Row{Name: "changeDate",
+	Route: "POST /events/{event}/orders/{order}/change-date", Roles: OrderEditors, Command: "order change-date",
+	Summary: "Exchange tickets for another date, and waive the difference",
+	Needs:   MasterKeys,
+	Help:    `This is short for "order exchange" with --date and --waive.`,
+	Example: "holdfast order change-date hamlet-2027-03-12-1930 K7M3QXA --date hamlet-2027-03-13-1930 --ticket 2 --to Stalls/C/7",
+})
+
+// DateChange names tickets and their new date.
+type DateChange struct {
+	OrderAction
+	Date    string   `json:"date" cli:",required" help:"the name or the id of the other date"`
+	Tickets []string `json:"tickets,omitempty" cli:"ticket" help:"a ticket's number or name; by default all valid ones"`
+	Seats   []string `json:"seats,omitempty" cli:"to" help:"the new seat, one for each ticket; by default the same seats"`
+}
+
+// OrderLink leads to another order of the same purchase.
+type OrderLink struct {
+	// What the other order is: the origin that a change has made this one from, a successor that a change of this one has
+	// made, or a more distant relative.
+	Relation string   `json:"relation" jsonschema:"enum=origin,enum=successor,enum=relative"`
+	Event    string   `json:"event"` // of the other order, like order and code
+	Order    string   `json:"order"`
+	Code     string   `json:"code"`
+	Tickets  []string `json:"tickets,omitempty"` // the names of the exchanged tickets, in the earlier order; none for add-ons
+	At       string   `json:"at"`                // RFC 3339, in UTC
+}

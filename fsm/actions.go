@@ -1,0 +1,66 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file says what can be done to each ticket, so that no page has to guess. The commands apply the same predicates.
+
+// mayResell reports whether the event and the order's money allow a ticket to be returned for resale.
+func (s *state) mayResell(o *orderRecord, details *orderDetails, index int, t *ticketRecord) bool {
+	e := s.eventOf(o)
+	return e.spec.Resale.IsOpen(e.spec, s.wallMs) && e.saleState != holdfast.SaleClosed &&
+		t.Returns < holdfast.ReturnsPerTicketMax && !s.passedOn(details).has(index) && s.refundsOnline(o)
+}
+
+// returnableTickets returns the tickets that the buyer can return now because of a postponement.
+func (s *state) returnableTickets(order uint32) ticketSet {
+	o := s.orders.At(order)
+	if s.wallMs >= s.returnUntilMs(s.eventOf(o), order) || !s.refundsOnline(o) {
+		return 0
+	}
+	used, _ := s.usedTickets(o)
+	return s.openTickets(o) &^ s.passedOn(new(s.detailsOf(o))) &^ used
+}
+
+// isCalledOff reports whether the event is over or cancelled, so that no ticket gets another seat.
+func (e *event) isCalledOff() bool { return e.life.Over || e.spec.Status == eventspec.StatusCancelled }
+
+// addActionsToView sets the actions of an order's view, which has its tickets and transfers, and their deadlines.
+func (s *state) addActionsToView(order uint32, details *orderDetails, v *holdfast.Order) {
+	o := s.orders.At(order)
+	e := s.eventOf(o)
+	open := s.openTickets(o)
+	returnable := s.returnableTickets(order)
+	refundsWait := s.refundsWait(o)
+	hasValidTicket := false
+	for index, t := range s.ticketsOf(o) {
+		ticket := &v.Tickets[index]
+		allow := func(action holdfast.TicketActions, isAllowed bool) {
+			if isAllowed {
+				ticket.Actions |= action
+			}
+		}
+		isUsable := ticket.Valid() && !e.wasUsed(t)
+		isExchangeable := isUsable && s.checkExchange(o, 1<<index) == holdfast.OK
+		hasValidTicket = hasValidTicket || ticket.Valid() && !t.Extra
+		allow(holdfast.MayTransfer, isUsable && e.spec.Transfers.IsOpen(e.spec, s.wallMs))
+		allow(holdfast.MayResell, isUsable && s.mayResell(o, details, index, t))
+		allow(holdfast.MayWithdrawResale, details.ForResale.has(index) && !e.isCalledOff())
+		allow(holdfast.MayReturn, returnable.has(index) && !refundsWait)
+		allow(holdfast.MayExchange, isExchangeable && e.spec.Exchanges.IsOpen(e.spec, s.wallMs) &&
+			details.ChangeHolds < holdfast.ChangeHoldsMax)
+		allow(holdfast.StaffMayExchange, isExchangeable)
+		allow(holdfast.StaffMayReseat, (open&^details.ForResale).has(index) && !t.Extra && !e.isCalledOff())
+		allow(holdfast.StaffMayRefund, open.has(index) && !refundsWait)
+	}
+	v.MayBuyAddOns = hasValidTicket && slices.ContainsFunc(e.spec.Tiers, func(t eventspec.Tier) bool { return t.Extra }) &&
+		details.ChangeHolds < holdfast.ChangeHoldsMax && s.takesChangesOfBuyers(e, false) == holdfast.OK &&
+		s.checkExchange(o, 0) == holdfast.OK
+	v.TransferUntil = holdfast.WallTime(e.spec.Transfers.EndMs(e.spec))
+	v.ResaleUntil = holdfast.WallTime(e.spec.Resale.EndMs(e.spec))
+	v.ExchangeUntil = holdfast.WallTime(e.spec.Exchanges.EndMs(e.spec))
+}

@@ -1,0 +1,214 @@
+package fsm
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+)
+
+// This file knows which events need their organizer, without a look at their orders, and which payment accounts are
+// disconnected.
+
+// openProblems has the slots of an event's records that wait for staff. It is derived, and a StateView must not use it.
+type openProblems struct {
+	stuckRefunds, stuckEmails slotSet          // effects
+	disputes                  slotSet          // payments
+	refundsDue                slotSet          // orders
+	invoices                  map[uint32]int64 // the due date of each open invoice, in Unix milliseconds
+}
+
+type slotSet map[uint32]struct{}
+
+func (set *slotSet) put(slot uint32, isIn bool) {
+	switch {
+	case !isIn:
+		delete(*set, slot)
+	case *set == nil:
+		*set = slotSet{slot: {}}
+	default:
+		(*set)[slot] = struct{}{}
+	}
+}
+
+// isStuck reports whether an effect has failed for good, or several times. A refund that is pending at the bank has not,
+// because each of its tries only checks its status.
+func (x *effectRecord) isStuck() bool {
+	const triesStuck = 4
+	return x.State == holdfast.EffectDeadLettered || x.Tries >= triesStuck && !x.isPendingAtBank()
+}
+
+func (p *openProblems) putEffect(slot uint32, x *effectRecord, isStuck bool) {
+	switch x.Kind {
+	case holdfast.EffectRefund:
+		p.stuckRefunds.put(slot, isStuck)
+	case holdfast.EffectReceipt:
+		p.stuckEmails.put(slot, isStuck)
+	}
+}
+
+// updateAttention must follow each change of an order's value, payments or refunds.
+func (m *Machine) updateAttention(order uint32) {
+	m.state.putOrderInto(&m.state.eventOf(m.state.orders.At(order)).problems, order)
+}
+
+func (s *state) putOrderInto(p *openProblems, order uint32) {
+	o := s.orders.At(order)
+	if o.Details == 0 {
+		return
+	}
+	details := s.orderDetails.At(o.Details)
+	isDue := false
+	for r := range s.refunds.Backward(details.Refunds) {
+		isDue = isDue || r.waitsForStaff()
+	}
+	p.refundsDue.put(order, isDue)
+	delete(p.invoices, order)
+	if s.invoiceDue(o, details) > 0 {
+		if p.invoices == nil {
+			p.invoices = map[uint32]int64{}
+		}
+		p.invoices[order] = s.invoiceDueMs(o)
+	}
+}
+
+// problemsOf computes event.problems from the records.
+func (s *state) problemsOf(e *event) (p openProblems) {
+	for _, order := range e.orders {
+		s.putOrderInto(&p, order)
+	}
+	for slot, payment := range s.paymentsOf(e) {
+		p.disputes.put(slot, payment.hasUndecidedDispute())
+	}
+	for slot, x := range s.effectsOf(e) {
+		p.putEffect(slot, x, x.isStuck())
+	}
+	return p
+}
+
+func (s *state) attentionOf(e *event, nowMs int64) view.Attention {
+	p := &e.problems
+	a := view.Attention{RefundsDue: len(p.refundsDue), Disputes: len(p.disputes), UndeliveredEmails: len(p.stuckEmails)}
+	for slot := range p.stuckRefunds {
+		if !s.payments.At(s.effects.At(slot).Payment).refundsWait() { // then it counts as a dispute
+			a.StuckRefunds++
+		}
+	}
+	for _, dueMs := range p.invoices {
+		if dueMs < nowMs {
+			a.OverdueInvoices++
+		}
+	}
+	a.AccountMissing = s.lacksAccount(e) && (e.isPublished() && !e.isFinished() || a.StuckRefunds > 0)
+	return a
+}
+
+// coldProblems is what an offloaded event can have of openProblems.
+type coldProblems struct {
+	refundsDue, openInvoices uint32
+	invoicesDueMs            int64 // the earliest due date; all invoices count as overdue from then on
+}
+
+func (p *openProblems) cold() coldProblems {
+	c := coldProblems{refundsDue: uint32(len(p.refundsDue)), openInvoices: uint32(len(p.invoices))}
+	for _, dueMs := range p.invoices {
+		c.invoicesDueMs = min(cmp.Or(c.invoicesDueMs, dueMs), dueMs)
+	}
+	return c
+}
+
+func answerAttention(m *Machine, c *query.Call, q query.AttentionRequest) (query.Part[[]query.EventAttention], error) {
+	s := &m.state
+	organization := q.Organization
+	if c.User.Role != holdfast.NoRole {
+		organization = c.User.Organization
+	}
+	isAsked := func(name string) bool {
+		return name == organization || organization == "" && c.User.Role == holdfast.NoRole
+	}
+	part := query.Part[[]query.EventAttention]{Moves: s.moves.Progress()}
+	add := func(id holdfast.EventID, name string, l Listing, a view.Attention) {
+		part.Answer = append(part.Answer, query.EventAttention{ID: id, Name: name, Title: l.Title, StartsMs: l.StartsMs,
+			TimeZone: l.TimeZone, Attention: a})
+	}
+	for _, e := range s.events {
+		if !isAsked(e.spec.Organization) || e.spec.Status == eventspec.StatusDeleted {
+			continue
+		}
+		if a := s.attentionOf(e, q.NowMs); a != (view.Attention{}) {
+			add(e.id, e.spec.Name, e.listing(), a)
+		}
+	}
+	for _, cold := range s.cold {
+		a := view.Attention{RefundsDue: int(cold.problems.refundsDue)}
+		if cold.problems.invoicesDueMs < q.NowMs {
+			a.OverdueInvoices = int(cold.problems.openInvoices)
+		}
+		if a != (view.Attention{}) && isAsked(cold.indexed.show.Organization) {
+			add(cold.Event, cold.indexed.name, cold.Listing, a)
+		}
+	}
+	slices.SortFunc(part.Answer, func(a, b query.EventAttention) int { return cmp.Compare(b.ID, a.ID) })
+	part.Answer = part.Answer[:min(len(part.Answer), query.AttentionEventsMax)]
+	return part, nil
+}
+
+// disconnectedMax limits state.disconnected. Beyond it, the account that was disconnected first is forgotten.
+const disconnectedMax = 4 * holdfast.OrganizationsMax
+
+// lacksAccount reports whether the organizer has disconnected the event's payment account.
+func (s *state) lacksAccount(e *event) bool {
+	return len(s.disconnected) > 0 && e.paymentRules.Enabled() && slices.Contains(s.disconnected, e.paymentRules.Account)
+}
+
+// setAccount fails the refunds of an account that is disconnected, and sends them when it is connected again.
+func (m *Machine) setAccount(c *command.SetAccount) holdfast.Outcome {
+	s := &m.state
+	at := slices.Index(s.disconnected, c.Account)
+	switch {
+	case c.Connected == (at < 0):
+		return holdfast.OK
+	case c.Connected:
+		s.disconnected = slices.Concat(s.disconnected[:at], s.disconnected[at+1:])
+	default:
+		s.disconnected = slices.Concat(s.disconnected[max(len(s.disconnected)+1-disconnectedMax, 0):], []string{c.Account})
+	}
+	var refunds []holdfast.EffectID
+	for _, e := range s.events {
+		if !e.paymentRules.Enabled() || e.paymentRules.Account != c.Account {
+			continue
+		}
+		m.publishEventChange(e)
+		for _, x := range s.effectsOf(e) {
+			if x.Kind == holdfast.EffectRefund {
+				refunds = append(refunds, x.ID)
+			}
+		}
+	}
+	slices.Sort(refunds)
+	for _, id := range refunds {
+		slot := m.findEffect(id)
+		x := *s.effects.At(slot)
+		if !c.Connected {
+			m.failIfDisconnected(slot)
+			m.enqueueRefund(x.Payment)
+		} else if s.stateOfRefundEffect(&x) == holdfast.RefundHasFailed && string(x.lastCode()) == holdfast.CodeAccountDisconnected {
+			m.retryRefund(slot)
+		}
+	}
+	return holdfast.OK
+}
+
+// failIfDisconnected fails a pending refund effect that no worker could send. One that is at the bank needs no worker to arrive.
+func (m *Machine) failIfDisconnected(slot uint32) {
+	x := m.state.effects.At(slot)
+	if x.Kind == holdfast.EffectRefund && x.State == holdfast.EffectPending && !x.isPendingAtBank() &&
+		m.state.lacksAccount(m.state.events[x.Event]) {
+		m.state.effects.Edit(slot).setCode(holdfast.CodeAccountDisconnected)
+		m.giveUp(slot)
+	}
+}

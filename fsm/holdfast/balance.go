@@ -1,0 +1,219 @@
+package holdfast
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// This file says how an order's money has moved. Its ledger, in entry.go, says what the organizer has earned.
+
+// Balance adds up an order's payments and refunds, in minor units. Only the shard computes it. Unless a bank has taken
+// back more than the order had, this equation holds (the suffix Minor is omitted):
+//
+//	Paid + Credit + Due = Total + Exchanged + Refunded + RefundPending + RefundDue + RefundFailed + ChargedBack
+type Balance struct {
+	// TotalMinor is what the order is worth now: its amount, less what was refunded, exchanged or charged back.
+	TotalMinor int64 `json:"total_minor" cbor:",omitzero"`
+	// KeptMinor is the part of the total that the organizer has kept of refunded or exchanged tickets.
+	KeptMinor int64 `json:"kept_minor" cbor:",omitzero"`
+	// PaidMinor is what the buyer has paid for this order, including a card payment that is not captured yet.
+	PaidMinor      int64 `json:"paid_minor" cbor:",omitzero"`
+	CreditMinor    int64 `json:"credit_minor" cbor:",omitzero"`    // came from the tickets that this order replaces
+	DueMinor       int64 `json:"due_minor" cbor:",omitzero"`       // the buyer has yet to pay it
+	ExchangedMinor int64 `json:"exchanged_minor" cbor:",omitzero"` // went to the orders that replace its tickets
+
+	RefundedMinor      int64 `json:"refunded_minor" cbor:",omitzero"`       // refunds that the buyer has got
+	RefundPendingMinor int64 `json:"refund_pending_minor" cbor:",omitzero"` // refunds that the provider is making
+	// RefundDueMinor waits for a person: staff must pay it out, or a bank must decide a dispute.
+	RefundDueMinor    int64 `json:"refund_due_minor" cbor:",omitzero"`
+	RefundFailedMinor int64 `json:"refund_failed_minor" cbor:",omitzero"` // staff must retry it, or pay it out
+	ChargedBackMinor  int64 `json:"charged_back_minor" cbor:",omitzero"`
+}
+
+// OwedMinor returns the refunds that are granted, and that the buyer has not got.
+func (b Balance) OwedMinor() int64 {
+	return b.RefundPendingMinor + b.RefundDueMinor + b.RefundFailedMinor
+}
+
+// OrderStatus is the one word for an order that pages, reports and the API show.
+type OrderStatus uint8
+
+// The statuses. An order has the first that applies. The numbers are sent on the wire.
+const (
+	StatusRefundFailed  OrderStatus = 1
+	StatusDisputed      OrderStatus = 2
+	StatusRefundDue     OrderStatus = 3 // see Balance.RefundDueMinor
+	StatusRefundPending OrderStatus = 4
+	StatusUnpaid        OrderStatus = 5 // the capture has failed, and the buyer can pay again
+	StatusInvoiceOpen   OrderStatus = 6
+	StatusCapturing     OrderStatus = 7
+	StatusPaid          OrderStatus = 8
+	StatusExchanged     OrderStatus = 9  // no ticket is left, and other orders replace some
+	StatusRefunded      OrderStatus = 10 // no ticket is left
+	StatusCancelled     OrderStatus = 11 // no ticket is left, and nothing was ever paid
+)
+
+var orderStatusNames = []string{"", "refund_failed", "disputed", "refund_due", "refund_pending", "unpaid",
+	"invoice_open", "capturing", "paid", "exchanged", "refunded", "cancelled"}
+
+func (s OrderStatus) String() string { return enumName(orderStatusNames, "order_status_", uint8(s)) }
+
+// PaymentMethod says how money moves between the buyer and the organizer.
+type PaymentMethod uint8
+
+// The payment methods. The numbers are stored and sent on the wire.
+const (
+	InCash     PaymentMethod = 1
+	ByCard     PaymentMethod = 2 // on the venue's own terminal
+	ByTransfer PaymentMethod = 3
+	Online     PaymentMethod = 4 // through the event's payment provider
+	// External: the sale only said that the order is paid, as that of a shop with its own provider does.
+	External PaymentMethod = 5
+)
+
+var paymentMethodNames = []string{"", "cash", "card", "transfer", "online", "external"}
+
+func (m PaymentMethod) String() string {
+	return enumName(paymentMethodNames, "payment_method_", uint8(m))
+}
+
+// MarshalText returns the method's name, such as cash.
+func (m PaymentMethod) MarshalText() ([]byte, error) { return []byte(m.String()), nil }
+
+// IsManual reports whether staff take or pay out the money themselves, so that it counts in their cash report.
+func (m PaymentMethod) IsManual() bool { return m >= InCash && m <= ByTransfer }
+
+// ParseManualMethod reads the name of a manual method; the empty name gives 0. Its error is of kind Invalid, for the
+// field "by".
+func ParseManualMethod(name string) (PaymentMethod, error) {
+	if i := slices.Index(paymentMethodNames[:ByTransfer+1], name); i >= 0 {
+		return PaymentMethod(i), nil
+	}
+	return 0, &Error{Kind: Invalid, Field: "by",
+		Message: fmt.Sprintf("%.40q is no payment method: use cash, card or transfer", name)}
+}
+
+// PaymentsPerOrderMax limits the payments and corrections that staff record for one order. A payment that settles its
+// invoice is always accepted.
+const PaymentsPerOrderMax = 64
+
+// OrderPayment is money that the buyer has paid for an order. It never changes: a correction adds one payment that
+// reverses it, and one that replaces it.
+type OrderPayment struct {
+	Number      uint16 // its position among the order's payments, from 1
+	Method      PaymentMethod
+	AmountMinor int64     // negative in a reversal
+	At          time.Time // by the shard's wall clock
+	Author      string    `cbor:",omitzero"` // who has recorded it, as in the audit log
+	Reference   string    `cbor:",omitzero"`
+	Corrects    uint16    `cbor:",omitzero"` // the number of the payment that it reverses or replaces
+	Reversed    bool      `cbor:",omitzero"` // a later payment reverses it
+}
+
+// CanBeCorrected reports whether staff can give the payment another method.
+func (p OrderPayment) CanBeCorrected() bool {
+	return p.Method.IsManual() && p.AmountMinor > 0 && !p.Reversed
+}
+
+// Refund is money that goes back to the buyer of an order, by one method. A refund of an exchanged order can need
+// several, because each part returns to where it came from.
+type Refund struct {
+	Number      uint16 // unique in its order, from 1; there can be gaps
+	State       RefundState
+	Method      PaymentMethod
+	AmountMinor int64
+	Tickets     []TicketNumber `cbor:",omitempty"` // none for goodwill, and for the difference of an exchange
+	GrantedAt   time.Time      // by the shard's wall clock, like PaidAt
+	PaidAt      time.Time      `cbor:",omitzero"`
+	Payer       OrderID        `cbor:",omitzero"` // the linked order whose payment it comes from; zero for this one
+	Author      string         `cbor:",omitzero"` // who has paid it out manually, as in the audit log
+	Reference   string         `cbor:",omitzero"`
+	// Only a failed refund has these: the effect that RetryEffect takes, on the payer's event, and the reason.
+	Effect EffectID `cbor:",omitzero"`
+	Code   string   `cbor:",omitzero"` // the provider's error code, or CodeAccountDisconnected
+}
+
+// CodeAccountDisconnected is the error code of a refund that no worker can send, because the organizer has disconnected
+// the payment account.
+const CodeAccountDisconnected = "account_disconnected"
+
+// RefundState says where the money of a refund is.
+type RefundState uint8
+
+// The states of a refund. The numbers are sent on the wire.
+const (
+	RefundIsDue     RefundState = 1 // staff must pay it out
+	RefundIsPending RefundState = 2 // the provider is asked for it, or will be
+	RefundIsAtBank  RefundState = 3 // the provider has accepted it, and the buyer's bank has not finished
+	RefundIsOnHold  RefundState = 4 // it waits for the bank's decision about a dispute
+	RefundHasFailed RefundState = 5 // staff must retry it, or pay it out
+	RefundIsPaid    RefundState = 6
+	RefundIsOffset  RefundState = 7 // a chargeback has returned this money instead
+	RefundIsVoid    RefundState = 8 // the capture has failed, so there was nothing to return
+)
+
+var refundStateNames = []string{"", "due", "pending", "at_bank", "on_hold", "failed", "paid", "offset", "void"}
+
+func (s RefundState) String() string { return enumName(refundStateNames, "refund_state_", uint8(s)) }
+
+// CanBePaidOut reports whether staff can record that they have paid such a refund themselves.
+func (s RefundState) CanBePaidOut() bool { return s == RefundIsDue || s == RefundHasFailed }
+
+// RefundID identifies a refund.
+type RefundID struct {
+	Order  OrderID
+	Number uint16
+}
+
+// String returns the order's id, "-r" and the refund's number.
+func (id RefundID) String() string { return id.Order.String() + "-r" + strconv.Itoa(int(id.Number)) }
+
+// Refund returns the order's refund with this number, or this id, and false if there is none.
+func (o *Order) Refund(name string) (Refund, bool) {
+	for _, r := range o.Refunds {
+		if name == strconv.Itoa(int(r.Number)) || strings.EqualFold(name, RefundID{o.ID, r.Number}.String()) {
+			return r, true
+		}
+	}
+	return Refund{}, false
+}
+
+// RefundsIn returns the order's refunds that are in one of the states, oldest first.
+func (o *Order) RefundsIn(states ...RefundState) []Refund {
+	return slices.DeleteFunc(slices.Clone(o.Refunds), func(r Refund) bool { return !slices.Contains(states, r.State) })
+}
+
+// Payout is a part of a refund that is not made yet.
+type Payout struct {
+	Method      PaymentMethod
+	AmountMinor int64
+	// State is RefundIsPaid if the sender pays it out now. It is RefundHasFailed if the payment account is disconnected.
+	State RefundState
+}
+
+// ManualMethodOf returns the method of the first payout that the sender pays out, or 0.
+func ManualMethodOf(payouts []Payout) PaymentMethod {
+	for _, p := range payouts {
+		if p.State == RefundIsPaid {
+			return p.Method
+		}
+	}
+	return 0
+}
+
+// SoldAs returns the order's SaleKind, unless staff have corrected the method of a sale for cash or by card.
+func (o *Order) SoldAs() SaleKind {
+	if o.SaleKind != SoldForCash && o.SaleKind != SoldByCard || len(o.Payments) == 0 {
+		return o.SaleKind
+	}
+	switch o.Payments[len(o.Payments)-1].Method {
+	case InCash:
+		return SoldForCash
+	case ByCard:
+		return SoldByCard
+	}
+	return SoldByInvoice
+}

@@ -1,0 +1,370 @@
+package fsm
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/container"
+)
+
+// This file stores refunds, and follows their money until the buyer has it. refund.go decides their amounts.
+//
+//	due ──▶ sent ──▶ paid        through the provider; a sent refund is pending, at the bank or failed, as its effect is
+//	due ──▶ paid                 paid out by staff, as a failed one can be too
+//	paid ──▶ sent                the buyer's bank has returned it, so it has failed after all
+//	due, sent, paid ──▶ offset   a chargeback has returned the money instead; due again if that is reversed
+//	due ──▶ void                 the capture has failed
+
+// refundRecord is money that goes back from one payer by one method. It is stored with the order on which it was granted.
+// If it comes from the provider's payment of another order, that payment has a copy, because each date is offloaded and
+// read by itself. Only storeRefund writes either.
+type refundRecord struct {
+	Order       holdfast.OrderID // zero for a payment without an order
+	Payer       holdfast.OrderID // the order that was paid this money
+	GrantedMs   int64
+	PaidMs      int64
+	AmountMinor int64
+	Tickets     ticketSet // of Order
+	Effect      uint32    // slot in state.effects while the stage is refundSent
+	Number      uint16
+	Cashier     uint16 // who has paid it out: see event.cashierNumber
+	Method      holdfast.PaymentMethod
+	Stage       refundStage
+	Reference   reference
+}
+
+type refundStage uint8
+
+// The stages. The numbers are stored in snapshots.
+const (
+	refundDue refundStage = iota + 1
+	refundSent
+	refundPaid
+	refundOffset
+	refundVoid
+)
+
+// refundsMax limits the refunds of an order, or of a payment. Their ledgers keep them far below it, except that a provider
+// can report ever smaller parts as failed. Those reports are refused from refundsReportableMax on.
+const (
+	refundsMax           = 1<<16 - 1
+	refundsReportableMax = 1024
+)
+
+// reference is what staff note with a manual payment or refund, such as the reference of a bank transfer.
+type reference struct {
+	Length uint8
+	Bytes  [command.ReferenceBytesMax]byte
+}
+
+func newReference(text string) (r reference) {
+	r.Length = uint8(copy(r.Bytes[:], text))
+	return r
+}
+
+func (r *reference) String() string { return string(r.Bytes[:r.Length]) }
+
+func (r *refundRecord) isPaidOut() bool { return r.Stage == refundPaid && r.Method.IsManual() }
+
+func (r *refundRecord) waitsForStaff() bool {
+	return r.Stage == refundDue && r.Method != holdfast.Online
+}
+
+// refundsFrom returns copies of the refunds that come from a payment, oldest first.
+func (s *state) refundsFrom(p *paymentRecord) []refundRecord {
+	all := s.refunds.Values(p.Refunds)
+	if p.Order == 0 || s.orders.At(p.Order).Details == 0 {
+		return all
+	}
+	for _, r := range s.refunds.Values(s.orderDetails.At(s.orders.At(p.Order).Details).Refunds) {
+		if r.Payer == r.Order {
+			all = append(all, r)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b refundRecord) int { return cmp.Compare(a.GrantedMs, b.GrantedMs) })
+	return all
+}
+
+// providerRefunds returns those refunds from a payment that are in a stage, without those that staff have paid out.
+func (s *state) providerRefunds(payment uint32, stage refundStage) []refundRecord {
+	return slices.DeleteFunc(s.refundsFrom(s.payments.At(payment)), func(r refundRecord) bool {
+		return r.Stage != stage || r.isPaidOut()
+	})
+}
+
+// refundsIn returns the refunds that the effect in a slot sends.
+func (s *state) refundsIn(effect uint32) []refundRecord {
+	return slices.DeleteFunc(s.providerRefunds(s.effects.At(effect).Payment, refundSent),
+		func(r refundRecord) bool { return r.Effect != effect })
+}
+
+func sumOfRefunds(all []refundRecord) (minor int64) {
+	for i := range all {
+		minor += all[i].AmountMinor
+	}
+	return minor
+}
+
+// storeRefund replaces a refund or, if it has no number, adds it. payment is the slot of the payer's payment, or 0.
+func (m *Machine) storeRefund(payment uint32, r *refundRecord) {
+	put := func(list *container.Chain) {
+		if r.Number == 0 {
+			r.Number = uint16(len(m.state.refunds.Values(*list)) + 1)
+		}
+		isSame := func(other *refundRecord) bool { return other.Order == r.Order && other.Number == r.Number }
+		if stored := m.state.refunds.Edit(*list, isSame); stored != nil {
+			*stored = *r
+		} else {
+			m.state.refunds.Append(list, *r)
+		}
+	}
+	order := m.orderSlot(r.Order)
+	if order != 0 {
+		put(&m.editDetails(order).Refunds)
+		m.updateAttention(order)
+	}
+	if payment != 0 && (order == 0 || r.Payer != r.Order) {
+		put(&m.editPayment(payment).Refunds)
+	}
+}
+
+// moveRefunds gives refunds of a payment another stage. effect is 0 unless that is refundSent.
+func (m *Machine) moveRefunds(payment uint32, all []refundRecord, stage refundStage, effect uint32) {
+	for i := range all {
+		all[i].Stage = stage
+		all[i].Effect = effect
+		all[i].PaidMs = 0
+		m.storeRefund(payment, &all[i])
+	}
+}
+
+// takeRefunds returns the newest of some refunds of a payment that add up to an amount, or all if they are less. It splits
+// one if necessary.
+func (m *Machine) takeRefunds(payment uint32, all []refundRecord, minor int64) (taken []refundRecord) {
+	for _, r := range slices.Backward(all) {
+		if minor == 0 {
+			break
+		}
+		if r.AmountMinor > minor {
+			r.AmountMinor -= minor
+			m.storeRefund(payment, &r)
+			r.AmountMinor = minor
+			r.Number = 0
+			m.storeRefund(payment, &r)
+		}
+		minor -= r.AmountMinor
+		taken = append(taken, r)
+	}
+	slices.Reverse(taken)
+	return taken
+}
+
+// newProviderRefund returns a refund from a payment that is due. order is the slot of the order that gets it, or 0.
+func (s *state) newProviderRefund(payment, order uint32, minor int64) *refundRecord {
+	return &refundRecord{Order: s.orderID(order), Payer: s.orderID(s.payments.At(payment).Order), GrantedMs: s.wallMs,
+		AmountMinor: minor, Method: holdfast.Online, Stage: refundDue}
+}
+
+// markRefundPaid records that the buyer has got a refund, by its method. It announces nothing.
+func (m *Machine) markRefundPaid(payment uint32, r *refundRecord) {
+	r.Stage = refundPaid
+	r.Effect = 0
+	r.PaidMs = m.state.wallMs
+	if r.Method.IsManual() {
+		e, kind := m.cashReportOf(payment, m.orderSlot(r.Order))
+		r.Cashier = e.cashierNumber(m.author)
+		indexTakings(&m.state.orderIndex, e, kind, r.PaidMs)
+	}
+	m.storeRefund(payment, r)
+}
+
+// cashReportOf returns the event in whose cash report a payout counts, and how its order, if any, was sold.
+func (m *Machine) cashReportOf(payment, order uint32) (*event, holdfast.SaleKind) {
+	if order == 0 {
+		return m.state.events[m.state.payments.At(payment).Event], 0
+	}
+	o := m.state.orders.At(order)
+	return m.state.eventOf(o), o.Kind
+}
+
+// announceRefund records a change of a refund for its order.
+func (m *Machine) announceRefund(r *refundRecord, kind changeKind) {
+	c := kind.of(r.Tickets, r.AmountMinor)
+	c.refund = r.Number
+	m.record(m.orderSlot(r.Order), c)
+}
+
+// announceFailure books and announces that the refunds of an effect have failed.
+func (m *Machine) announceFailure(effect uint32) {
+	for _, r := range m.state.refundsIn(effect) {
+		m.bookNote(m.orderSlot(r.Order), holdfast.LedgerRefundFailed, r.AmountMinor)
+		m.announceRefund(&r, changeRefundFailed)
+	}
+}
+
+// enqueueRefund adds an effect that sends the due refunds of a payment. It does nothing while the provider has not
+// yet answered the payment's capture or an earlier refund request. It does not wait for an earlier refund to reach the
+// buyer, because a bank can take weeks for that.
+func (m *Machine) enqueueRefund(payment uint32) {
+	p := m.state.payments.At(payment)
+	if p.State != holdfast.PaymentCaptured || p.refundsWait() {
+		return
+	}
+	if p.Effect != 0 {
+		if x := m.state.effects.At(p.Effect); !x.isPendingAtBank() && x.State != holdfast.EffectDeadLettered {
+			return
+		}
+	}
+	due := m.state.providerRefunds(payment, refundDue)
+	if len(due) == 0 {
+		return
+	}
+	m.editPayment(payment).Effect = 0 // the earlier one stays in the outbox
+	m.failIfDisconnected(m.addRefundEffect(payment, due))
+}
+
+// addRefundEffect adds a pending effect for some refunds of a payment, and returns its slot. It becomes the payment's
+// current effect if there is none.
+func (m *Machine) addRefundEffect(payment uint32, all []refundRecord) uint32 {
+	p := m.editPayment(payment)
+	x := effectRecord{Payment: payment, Order: p.Order, Event: p.Event, Kind: holdfast.EffectRefund,
+		State: holdfast.EffectPending, Amount: sumOfRefunds(all)}
+	for _, r := range all {
+		if r.Order == r.Payer {
+			x.Tickets |= r.Tickets
+		}
+	}
+	effect := m.addEffect(x)
+	p.Effect = cmp.Or(p.Effect, effect)
+	m.moveRefunds(payment, all, refundSent, effect)
+	return effect
+}
+
+// addFailedRefund is addRefundEffect for refunds that wait for staff. They do not delay other refunds of the payment.
+func (m *Machine) addFailedRefund(payment uint32, all []refundRecord, code string) uint32 {
+	effect := m.addRefundEffect(payment, all)
+	m.state.effects.Edit(effect).setCode(code)
+	m.deadLetter(effect)
+	return effect
+}
+
+// markRefunded records that staff have paid out a refund that was due, or has failed.
+func (m *Machine) markRefunded(c *command.MarkRefunded) holdfast.Outcome {
+	payment, named, outcome := m.findRefundsToPayOut(c)
+	if outcome != holdfast.OK {
+		return outcome
+	}
+	effect := named[0].Effect
+	for _, r := range named {
+		r.Method = cmp.Or(c.Method, holdfast.ByTransfer)
+		r.Reference = newReference(c.Reference)
+		m.markRefundPaid(payment, &r)
+		m.announceRefund(&r, changeRefundPaid)
+	}
+	if effect == 0 {
+		return holdfast.OK
+	}
+	// The other refunds of the effect need a new one: the provider refuses an idempotency key with another amount.
+	rest := m.state.refundsIn(effect)
+	code := string(m.state.effects.At(effect).lastCode())
+	m.dropEffect(effect)
+	if len(rest) > 0 {
+		m.addFailedRefund(payment, rest, code)
+	}
+	m.enqueueRefund(payment)
+	m.closeReturnedPayment(payment)
+	m.requireBalance(payment)
+	return holdfast.OK
+}
+
+// findRefundsToPayOut returns the refunds that a command names, and the slot of the payment that they come from, or 0.
+func (m *Machine) findRefundsToPayOut(c *command.MarkRefunded) (payment uint32, _ []refundRecord, _ holdfast.Outcome) {
+	s := &m.state
+	e, hold, outcome := m.findOrder(c.Event, c.Order)
+	var named []refundRecord
+	var links container.Chain
+	switch {
+	case e == nil, c.Effect == 0 && outcome != holdfast.OK:
+		return 0, nil, outcome
+	case c.Effect != 0:
+		effect := m.findEffect(c.Effect)
+		if effect == 0 || s.effects.At(effect).Event != e.index || s.effects.At(effect).Kind != holdfast.EffectRefund {
+			return 0, nil, holdfast.EffectNotFound
+		}
+		payment = s.effects.At(effect).Payment
+		named = s.refundsIn(effect)
+	default:
+		details := s.detailsOf(s.orders.At(s.holds.At(hold).Order))
+		named = slices.DeleteFunc(s.refunds.Values(details.Refunds), func(r refundRecord) bool { return r.Number != c.Refund })
+		if len(named) == 0 {
+			return 0, nil, holdfast.RefundUnknown
+		}
+		payment = s.orders.At(m.orderSlot(named[0].Payer)).Payment
+		links = details.Links
+	}
+	switch s.refundState(&named[0], payment, links) {
+	case holdfast.RefundIsDue, holdfast.RefundHasFailed:
+		return payment, named, holdfast.OK
+	case holdfast.RefundIsOnHold:
+		return 0, nil, holdfast.OrderDisputed
+	case holdfast.RefundIsPending, holdfast.RefundIsAtBank:
+		return 0, nil, holdfast.RefundPending
+	}
+	return 0, nil, holdfast.RefundUnknown
+}
+
+func (m *Machine) fillMarkRefundedResult(c *command.MarkRefunded, _ holdfast.Outcome) {
+	m.output.result.Effect = c.Effect
+}
+
+// refundState says where the money of a refund is. payment and links are those of its order.
+func (s *state) refundState(r *refundRecord, payment uint32, links container.Chain) holdfast.RefundState {
+	switch {
+	case r.Stage == refundPaid:
+		return holdfast.RefundIsPaid
+	case r.Stage == refundOffset:
+		return holdfast.RefundIsOffset
+	case r.Stage == refundVoid:
+		return holdfast.RefundIsVoid
+	case r.waitsForStaff():
+		return holdfast.RefundIsDue
+	case r.Stage == refundSent:
+		return s.stateOfRefundEffect(s.effects.At(r.Effect))
+	case r.Payer == r.Order && s.payments.At(payment).refundsWait(),
+		r.Payer != r.Order && s.linkTo(links, r.Payer).RefundsWait:
+		return holdfast.RefundIsOnHold
+	}
+	return holdfast.RefundIsPending
+}
+
+func (s *state) stateOfRefundEffect(x *effectRecord) holdfast.RefundState {
+	switch {
+	case x.State == holdfast.EffectDeadLettered && s.payments.At(x.Payment).refundsWait():
+		return holdfast.RefundIsOnHold
+	case x.State == holdfast.EffectDeadLettered:
+		return holdfast.RefundHasFailed
+	case x.isPendingAtBank():
+		return holdfast.RefundIsAtBank
+	}
+	return holdfast.RefundIsPending
+}
+
+// refundViews returns the refunds that were granted on an order, oldest first.
+func (s *state) refundViews(o *orderRecord, details *orderDetails) (views []holdfast.Refund) {
+	for _, r := range s.refunds.Values(details.Refunds) {
+		v := holdfast.Refund{Number: r.Number, State: s.refundState(&r, o.Payment, details.Links), Method: r.Method,
+			AmountMinor: r.AmountMinor, Tickets: r.Tickets.numbers(), GrantedAt: holdfast.WallTime(r.GrantedMs),
+			PaidAt: holdfast.WallTime(r.PaidMs), Author: s.eventOf(o).cashier(r.Cashier), Reference: r.Reference.String()}
+		if r.Payer != r.Order {
+			v.Payer = r.Payer
+		}
+		if v.State == holdfast.RefundHasFailed {
+			v.Effect = s.effects.At(r.Effect).ID
+			v.Code = string(s.effects.At(r.Effect).lastCode())
+		}
+		views = append(views, v)
+	}
+	return views
+}

@@ -1,0 +1,12 @@
+package view
+
+// Attention counts the problems of an event that only staff can solve.
+type Attention struct {
+	StuckRefunds      int `json:"stuck_refunds" cbor:",omitzero"` // they have failed, or the provider does not answer
+	RefundsDue        int `json:"refunds_due" cbor:",omitzero"`   // orders with a refund that staff must pay out
+	Disputes          int `json:"disputes" cbor:",omitzero"`      // that the bank has not decided
+	OverdueInvoices   int `json:"overdue_invoices" cbor:",omitzero"`
+	UndeliveredEmails int `json:"undelivered_emails" cbor:",omitzero"`
+	// AccountMissing is true if buyers could pay, or money must move, and the event's payment account is not connected.
+	AccountMissing bool `json:"account_missing" cbor:",omitzero"`
+}

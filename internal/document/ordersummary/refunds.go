@@ -1,0 +1,48 @@
+package ordersummary
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+)
+
+// This file tells buyers where the money of their refunds is. Pages and emails use the same sentences.
+
+// RefundNote is a sentence about those refunds of an order that have the same state.
+type RefundNote struct {
+	State holdfast.RefundState
+	Text  string
+}
+
+var (
+	paidOutText = locale.Message("The organizer has paid {amount} back to you.")
+	pendingText = locale.Message("We are refunding {amount} in the way you paid. You do not need to do anything.")
+
+	refundTexts = map[holdfast.RefundState]string{
+		holdfast.RefundIsPaid:    locale.Message("We have refunded {amount}. It can take a few days until your bank shows the refund."),
+		holdfast.RefundIsPending: pendingText,
+		holdfast.RefundIsAtBank:  pendingText,
+		holdfast.RefundIsDue:     locale.Message("The organizer owes you {amount}. Please ask them how you will get it."),
+		holdfast.RefundIsOnHold:  locale.Message("A refund of {amount} waits until your bank has decided the dispute."),
+		holdfast.RefundHasFailed: locale.Message(
+			"Your refund of {amount} could not be sent. The organizer still owes it to you: please contact them."),
+	}
+)
+
+// RefundNotes describes some refunds in the language l. It leaves out those that have turned out to be unnecessary.
+func RefundNotes(refunds []holdfast.Refund, currency holdfast.Currency, l *locale.Locale) (notes []RefundNote) {
+	sums := map[string]int64{}
+	for _, r := range refunds {
+		text := refundTexts[r.State]
+		if r.State == holdfast.RefundIsPaid && r.Method != holdfast.Online {
+			text = paidOutText
+		}
+		if text != "" && sums[text] == 0 {
+			notes = append(notes, RefundNote{r.State, text})
+		}
+		sums[text] += r.AmountMinor
+	}
+	for i, note := range notes {
+		notes[i].Text = l.Text(note.Text, "amount", l.Money(holdfast.Money{AmountMinor: sums[note.Text], Currency: currency}))
+	}
+	return notes
+}

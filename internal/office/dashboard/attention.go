@@ -1,0 +1,50 @@
+package dashboard
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file has the list "Needs attention" on the dashboard's first page.
+
+// eventProblems is an event on that list.
+type eventProblems struct {
+	organizer.EventAttention
+	Base     string // the path of its pages
+	Problems []problemLink
+}
+
+type problemLink struct{ Text, Path string }
+
+// readAttention returns the events of a user's organization that need attention.
+func (req *request) readAttention(user holdfast.User) (all []eventProblems, _ error) {
+	list, err := organizer.ListAttention.Call(req.Context(), req.callerFor(user.Organization), organizer.None{})
+	for _, e := range list.Items {
+		row := eventProblems{EventAttention: e, Base: Path + "/events/" + e.Name}
+		add := func(n int, one, many, ordersState string) {
+			link := problemLink{fmt.Sprintf("%d %s", n, many), row.Base}
+			if n == 1 {
+				link.Text = "1 " + one
+			}
+			if ordersState != "" && slices.Contains(orderReaders, user.Role) {
+				link.Path += "/orders?state=" + ordersState
+			}
+			if n > 0 {
+				row.Problems = append(row.Problems, link)
+			}
+		}
+		if e.AccountMissing {
+			row.Problems = append(row.Problems, problemLink{"No payment account", row.Base})
+		}
+		add(e.StuckRefunds, "stuck refund", "stuck refunds", "")
+		add(e.RefundsDue, "refund to pay out", "refunds to pay out", "refund_due")
+		add(e.Disputes, "dispute", "disputes", "")
+		add(e.OverdueInvoices, "overdue invoice", "overdue invoices", "invoice_open")
+		add(e.UndeliveredEmails, "undelivered email", "undelivered emails", "")
+		all = append(all, row)
+	}
+	return all, err
+}

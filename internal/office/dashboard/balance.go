@@ -1,0 +1,123 @@
+package dashboard
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+// This file has the payments and refunds on an order's page, and the forms that record what staff have done about them.
+
+var methodTexts = map[holdfast.PaymentMethod]string{holdfast.Online: "Online", holdfast.InCash: "Cash",
+	holdfast.ByCard: "Card on your terminal", holdfast.ByTransfer: "Bank transfer", holdfast.External: "Outside the shop"}
+
+// MethodText returns the label of a payment method.
+func (req *request) MethodText(method holdfast.PaymentMethod) string { return methodTexts[method] }
+
+var refundStateTexts = map[holdfast.RefundState]string{
+	holdfast.RefundIsDue:     "You must pay it out",
+	holdfast.RefundIsPending: "On its way",
+	holdfast.RefundIsAtBank:  "At the buyer's bank",
+	holdfast.RefundIsOnHold:  "Waits for the dispute",
+	holdfast.RefundHasFailed: "Failed",
+	holdfast.RefundIsPaid:    "Paid",
+	holdfast.RefundIsOffset:  "Replaced by a chargeback",
+	holdfast.RefundIsVoid:    "Not needed: never charged",
+}
+
+// RefundState returns the label of a refund's state.
+func (req *request) RefundState(state holdfast.RefundState) string { return refundStateTexts[state] }
+
+// Payouts says in sentences what becomes of each part of a refund in a preview.
+func (req *request) Payouts(all []organizer.Payout) (sentences []string) {
+	for _, p := range all {
+		text := map[string]string{
+			"paid cash":      "Pay %s out in cash: it counts in your cash report of today.",
+			"paid card":      "Pay %s out on your card terminal: it counts in your cash report of today.",
+			"paid transfer":  "Transfer %s yourself: the shop only records it.",
+			"pending online": "The payment provider refunds %s.",
+			"on_hold online": "The refund of %s waits until the dispute is decided.",
+			"failed online": "The payment account is disconnected, so %s cannot be sent until you connect it again, " +
+				"or pay it out yourself.",
+		}[p.State+" "+p.Method]
+		amount := holdfast.Money{AmountMinor: p.AmountMinor, Currency: req.Event.Spec.Currency}
+		sentences = append(sentences,
+			fmt.Sprintf(cmp.Or(text, "You owe the buyer %s: record it on the order's page when you have paid."),
+				locale.English.Money(amount)))
+	}
+	return sentences
+}
+
+// PayoutMethod returns the method by which staff pay out a previewed refund themselves, or "".
+func (req *request) PayoutMethod(all []organizer.Payout) string {
+	for _, p := range all {
+		if p.State == holdfast.RefundIsPaid.String() {
+			return p.Method
+		}
+	}
+	return ""
+}
+
+// formAmount parses the field amount, which may be empty.
+func (req *request) formAmount() (*int64, error) {
+	text := strings.TrimSpace(req.PostFormValue("amount"))
+	if text == "" {
+		return nil, nil
+	}
+	amount, err := holdfast.ParseMoney(text, req.Event.Spec.Currency)
+	if err != nil {
+		return nil, apierror.Invalid("amount", "%v; nothing was changed", err)
+	} else if amount.AmountMinor == 0 {
+		return nil, apierror.Invalid("amount", "it must be more than 0; nothing was changed")
+	}
+	return &amount.AmountMinor, nil
+}
+
+func settleInvoice(req *request, id holdfast.OrderID) (message string, _ error) {
+	if req.PostFormValue("cancel") != "" {
+		return "The order is cancelled, and its seats are on sale again.", call(req, organizer.CancelInvoice,
+			organizer.InvoiceCancellation{OrderAction: req.orderAction(id), EvenIfUsed: req.PostFormValue("used") != ""})
+	}
+	amount, err := req.formAmount()
+	if err != nil {
+		return "", err
+	}
+	o, err := organizer.RecordPayment.Call(req.Context(), req.caller(), organizer.InvoicePayment{
+		OrderAction: req.orderAction(id), By: req.PostFormValue("by"), AmountMinor: cmp.Or(amount, req.shownMinor("due")),
+		Reference: req.PostFormValue("reference")})
+	if o.DueMinor > 0 {
+		return "Recorded: a part of the invoice is paid.", err
+	}
+	return "Recorded: the invoice is paid.", err
+}
+
+func correctPayment(req *request, id holdfast.OrderID) (string, error) {
+	return "The payment is corrected.", call(req, organizer.CorrectPayment, organizer.PaymentCorrection{
+		OrderAction: req.orderAction(id), Payment: req.PostFormValue("payment"), By: req.PostFormValue("by")})
+}
+
+func payOutRefund(req *request, id holdfast.OrderID) (string, error) {
+	return "Recorded: the buyer has the money.", call(req, organizer.PayOutRefund, organizer.RefundPayout{
+		OrderAction: req.orderAction(id), Refund: req.PostFormValue("refund"), By: req.PostFormValue("by"),
+		Reference: req.PostFormValue("reference")})
+}
+
+func retryRefund(req *request, id holdfast.OrderID) (string, error) {
+	o, err := req.orderOf(id)
+	if err != nil {
+		return "", err
+	}
+	refund, _ := o.Refund(req.PostFormValue("refund"))
+	if refund.State != holdfast.RefundHasFailed {
+		return "This refund is no longer a failed one.", nil
+	}
+	payersDate := cmp.Or(refund.Payer, id).Event().String()
+	return "The refund is tried again.", call(req, organizer.RetryEffects, organizer.EffectsRetry{
+		EventAction: organizer.EventAction{Event: payersDate, IdempotencyKey: req.formKey()},
+		Effects:     []string{refund.Effect.String()}})
+}

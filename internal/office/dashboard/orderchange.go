@@ -1,0 +1,190 @@
+package dashboard
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+// This file has the pages on which staff exchange tickets or sell add-ons. They tick tickets, mark as many free seats on the
+// map of a date, see a review with the difference, and say how that is settled.
+
+// changePage is the data of change.html.
+type changePage struct {
+	reseatPage
+	Date   *request // of the new seats
+	AddOns []addOnField
+}
+
+type addOnField struct {
+	Field, Name string
+	Price       holdfast.Money
+}
+
+// changeReview is the data of changereview.html.
+type changeReview struct {
+	orderView
+	Date    *request
+	Preview organizer.ChangePreview
+	Ending  []string   // the labels of the tickets that end
+	Form    url.Values // the change, with the seats of the preview
+}
+
+// Amount returns the difference without its sign.
+func (r changeReview) Amount() int64 {
+	return max(r.Preview.DifferenceMinor, -r.Preview.DifferenceMinor)
+}
+
+// DatesToCome returns those of req.Dates for which tickets can be exchanged, always with the request's own.
+func (req *request) DatesToCome() []*request {
+	return slices.DeleteFunc(slices.Clone(req.Dates), func(date *request) bool {
+		return date.Event.ID != req.Event.ID && (date.Event.IsPast() || date.IsDraft())
+	})
+}
+
+// changeOrder shows and handles the form, and its review. If it is refused, the form says why, and keeps what was chosen.
+func (d *Dashboard) changeOrder(req *request) error {
+	o, err := req.order()
+	if err == nil {
+		err = req.loadDates()
+	}
+	if err != nil {
+		return err
+	}
+	page := changePage{reseatPage: reseatPage{orderView: req.orderView(o)}}
+	for _, date := range req.DatesToCome() {
+		if date.Event.Name == cmp.Or(req.FormValue("date"), req.Event.Name) {
+			page.Date = date
+		}
+	}
+	if page.Date == nil {
+		return req.redirect("/orders/"+o.ID.String(), notice{Failed: true, Text: "The show has no such date to come."})
+	}
+	date := page.Date.Event
+	page.Movable = req.ticketsThatAllow(page.orderView, holdfast.StaffMayExchange)
+	for _, section := range date.Spec.Extras() {
+		tier := date.Spec.Sections[section].Tier.Index()
+		if !date.Spec.Tiers[tier].Removed {
+			page.AddOns = append(page.AddOns,
+				addOnField{fmt.Sprint("extra-", section), date.Spec.Tiers[tier].Name, date.FullPrice(tier, 0)})
+		}
+	}
+	marked, err := req.markedSeats(date.Layout)
+	if req.Method != http.MethodPost {
+		return page.render(req, nil)
+	}
+	var change organizer.ChangeRequest
+	if err == nil {
+		change, err = page.request(req, marked)
+	}
+	switch {
+	case err != nil:
+	case req.PostFormValue("difference") == "":
+		var preview organizer.ChangePreview
+		if preview, err = organizer.PreviewChange.Call(req.Context(), req.caller(), change); err == nil {
+			return page.renderReview(req, preview)
+		}
+	default:
+		var made organizer.Order
+		if made, err = organizer.ChangeOrder.Call(req.Context(), req.caller(), change); err == nil {
+			req.Event = date
+			return req.redirectWithSuccess("/orders/"+made.Order, "The order was changed. This is the new, linked order.")
+		}
+	}
+	page.Problem = page.Date.saleProblem(err)
+	return page.render(req, marked)
+}
+
+// request parses the form.
+func (p *changePage) request(req *request, marked []holdfast.SeatIndex) (organizer.ChangeRequest, error) {
+	change := organizer.ChangeRequest{OrderAction: req.orderAction(p.ID), Date: p.Date.Event.Name,
+		DifferenceMinor: req.shownMinor("difference")}
+	var standing []string
+	wanted := 0
+	for _, t := range p.Summary.Tickets { // not only the valid ones, so that a repeated form makes the same request
+		number := strconv.Itoa(int(t.Number))
+		switch {
+		case !slices.Contains(req.PostForm["ticket"], number):
+			continue
+		case t.SeatName.Row == "":
+			standing = append(standing, number)
+		default:
+			change.Tickets = append(change.Tickets, number)
+		}
+		if !t.Extra {
+			wanted++
+		}
+	}
+	change.Tickets = append(change.Tickets, standing...) // those with a seat get the marked ones first
+	for _, seat := range marked {
+		change.Seats = append(change.Seats, p.Date.Event.Layout.Label(seat))
+	}
+	for section := req.PostFormValue("standing"); section != "" && len(change.Seats) < wanted; {
+		change.Seats = append(change.Seats, section)
+	}
+	for _, addOn := range p.AddOns {
+		if count, _ := strconv.Atoi(req.PostFormValue(addOn.Field)); count > 0 {
+			if change.Extras == nil {
+				change.Extras = map[string]int{}
+			}
+			change.Extras[addOn.Name] = count
+		}
+	}
+	if by := req.PostFormValue("by"); by == "waive" {
+		change.Waive = true
+		change.DifferenceMinor = new(int64(0))
+	} else if by != "original" {
+		change.By = by
+	}
+	if len(change.Seats) != wanted {
+		return change, apierror.Invalid("seat", "mark one seat for each chosen ticket (%d), not %d; nothing was changed",
+			wanted, len(change.Seats))
+	}
+	return change, nil
+}
+
+func (p *changePage) renderReview(req *request, preview organizer.ChangePreview) error {
+	fields := []string{"date", "ticket", "seat", "standing"}
+	for _, addOn := range p.AddOns {
+		fields = append(fields, addOn.Field)
+	}
+	review := changeReview{orderView: p.orderView, Date: p.Date, Preview: preview, Form: req.fields(fields...)}
+	for _, t := range p.Summary.Tickets {
+		if slices.Contains(preview.Tickets, t.Name) {
+			review.Ending = append(review.Ending, t.Label)
+		}
+	}
+	return req.render("changereview", review)
+}
+
+func (p *changePage) render(req *request, marked []holdfast.SeatIndex) error {
+	date := p.Date.Event
+	seats, err := pagedata.Seats.Call(req.Context(), req.caller(), p.Date.eventRef())
+	if err != nil {
+		return err
+	}
+	p.Standing = standingSections(date, seats)
+	look := p.Date.seatLooks(seats)
+	p.Map, err = req.newSeatMap(&date.Spec, date.Layout, func(seat holdfast.SeatIndex) seatLook {
+		l := look(seat)
+		l.Marked = !l.Disabled && slices.Contains(marked, seat)
+		if date.ID == req.Event.ID && slices.Contains(p.Seats, seat) {
+			l.Class = "own"
+			l.Note = "in this order"
+		}
+		return l
+	})
+	if err != nil {
+		return err
+	}
+	p.Map.Date = date.Name
+	return req.render("change", p)
+}

@@ -1,0 +1,78 @@
+package operation
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+// This file records the money that staff take or pay out after a sale.
+
+func init() {
+	handleChange(organizer.RecordPayment, recordPayment, showOrder)
+	handleChange(organizer.CorrectPayment, correctPayment, showOrder)
+	handleChange(organizer.PayOutRefund, payOutRefund, showOrder)
+}
+
+func recordPayment(c *Call, in *organizer.InvoicePayment) error {
+	method, err := holdfast.ParseManualMethod(in.By)
+	if err != nil {
+		return err
+	}
+	o, err := c.Order(in.Order)
+	if err != nil {
+		return err
+	}
+	cmd := &command.RecordPayment{Order: o.ID, Method: method, Reference: strings.TrimSpace(in.Reference)}
+	if in.AmountMinor != nil {
+		if *in.AmountMinor <= 0 {
+			return apierror.Invalid("amount_minor", "it must be more than 0; nothing was recorded")
+		}
+		cmd.AmountMinor = *in.AmountMinor
+	}
+	return explainUnexpected(c.send(cmd), "that is more than is due: look at the order again; nothing was recorded")
+}
+
+func correctPayment(c *Call, in *organizer.PaymentCorrection) error {
+	o, err := c.Order(in.Order)
+	if err != nil {
+		return err
+	}
+	number, err := strconv.ParseUint(in.Payment, 10, 16)
+	if err != nil || number == 0 || int(number) > len(o.Payments) {
+		return apierror.NotFound("payment")
+	}
+	method, _ := holdfast.ParseManualMethod(in.By)
+	if method == 0 && in.By != "none" {
+		return apierror.Invalid("by", "give cash, card, transfer or none; nothing was changed")
+	}
+	return c.send(&command.CorrectPayment{Order: o.ID, Payment: uint16(number), Method: method})
+}
+
+func payOutRefund(c *Call, in *organizer.RefundPayout) error {
+	method, err := holdfast.ParseManualMethod(in.By)
+	if err != nil {
+		return err
+	}
+	o, err := c.Order(in.Order)
+	if err != nil {
+		return err
+	}
+	refund, found := o.Refund(in.Refund)
+	if !found {
+		return apierror.NotFound("refund")
+	}
+	return c.send(&command.MarkRefunded{Order: o.ID, Refund: refund.Number, Method: method,
+		Reference: strings.TrimSpace(in.Reference)})
+}
+
+func payouts(all []holdfast.Payout) (out []organizer.Payout) {
+	for _, p := range all {
+		out = append(out, organizer.Payout{Method: p.Method.String(), AmountMinor: p.AmountMinor, State: p.State.String()})
+	}
+	return out
+}

@@ -1,0 +1,327 @@
+package operation
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/orderjson"
+	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// This file changes orders at the box office: it exchanges tickets, and sells add-ons.
+
+func init() {
+	handle(organizer.PreviewChange, previewChange)
+	handle(organizer.ChangeOrder, func(c *Call, in *organizer.ChangeRequest) (organizer.Order, error) {
+		return changeOrder(c, organizer.ChangeOrder.Row, in)
+	})
+	handle(organizer.ChangeDate, func(c *Call, in *organizer.DateChange) (organizer.Order, error) {
+		if in.Date == "" {
+			return organizer.Order{}, c.errDate()
+		}
+		return changeOrder(c, organizer.ChangeDate.Row, &organizer.ChangeRequest{OrderAction: in.OrderAction, Date: in.Date,
+			All: len(in.Tickets) == 0, Tickets: in.Tickets, Selection: organizer.Selection{Seats: in.Seats}, Waive: true})
+	})
+}
+
+// An orderChange is a request whose names are resolved.
+type orderChange struct {
+	order   report.Order
+	tickets []holdfast.Ticket // those that end, by their numbers
+	hold    client.StaffHoldRequest
+	method  holdfast.PaymentMethod
+}
+
+func previewChange(c *Call, in *organizer.ChangeRequest) (out organizer.ChangePreview, _ error) {
+	there, err := c.onDate(in.Date)
+	if err != nil {
+		return out, err
+	}
+	change, err := c.resolveChange(there, in)
+	if err != nil {
+		return out, err
+	}
+	quote, err := c.Client.PreviewChange(c, change.hold, change.method, in.Waive)
+	if err != nil {
+		return out, explainChange(err)
+	}
+	out = organizer.ChangePreview{Date: there.Event.Name, Currency: quote.Currency, OldMinor: quote.OldMinor,
+		NewMinor: quote.NewMinor, DifferenceMinor: quote.DifferenceMinor, Payouts: payouts(quote.Payouts),
+		Tickets: orderjson.TicketNames(change.order.Code, quote.Tickets)}
+	for _, unit := range quote.Seats {
+		out.Seats = append(out.Seats, organizer.Seat{Index: unit, Label: there.Event.Layout.Label(unit)})
+	}
+	return out, nil
+}
+
+// changeOrder returns the new order. The shard remembers the request's key with the new date.
+func changeOrder(c *Call, row *organizer.Row, in *organizer.ChangeRequest) (out organizer.Order, _ error) {
+	there, err := c.onDate(in.Date)
+	if err != nil {
+		return out, err
+	}
+	var made holdfast.OrderID
+	err = there.once(row, *in, func() error {
+		change, err := c.resolveChange(there, in)
+		if err == nil {
+			made, err = there.completeChange(&change, in)
+		}
+		return explainChange(err)
+	})
+	if err != nil {
+		return out, err
+	}
+	if made == (holdfast.OrderID{}) {
+		made, err = c.findSuccessor(there.Event.ID, in)
+	}
+	if err == nil {
+		out, err = showOrder(there, &organizer.OrderRef{Order: made.String()})
+	}
+	return out, recordedButUnread(row, err)
+}
+
+// completeChange holds what is new, stores the buyer with that hold, and then sends the one command that changes tickets
+// and money. So after any error the buyer has either the old tickets or the new ones. The call is about the new date.
+func (c *Call) completeChange(change *orderChange, in *organizer.ChangeRequest) (made holdfast.OrderID, err error) {
+	o := &change.order
+	if c.Vault == nil && (o.MailHash != holdfast.MailHash{} || len(c.Event.Spec.AllQuestions()) > 0) {
+		return made, errNoVault
+	}
+	change.hold.IdempotencyKey = c.key(in.IdempotencyKey)
+	h, err := c.Client.StaffHold(c, change.hold)
+	if err != nil || h.State == holdfast.HoldSold {
+		return h.ID.Order(), err
+	}
+	cmd := &command.ChangeOrder{Order: o.ID, Hold: h.ID, Method: change.method, Waive: in.Waive}
+	if in.DifferenceMinor != nil {
+		cmd.DifferenceMinor = *in.DifferenceMinor
+	} else if !in.Waive {
+		cmd.DifferenceMinor, err = c.differenceOf(h.ID)
+	}
+	if buyer := o.Person.AfterChange(change.tickets, h.Seats); err == nil && buyer != (person.Person{}) {
+		err = c.storeBuyer(h.ID, buyer)
+	}
+	if err == nil {
+		err = c.send(cmd)
+	}
+	if err != nil && !retryNeedsHold(err) { // if this fails too, the hold expires
+		hold := client.HoldRef{Event: c.Event.EventRef, Hold: h.ID, Buyer: h.Buyer}
+		_ = c.DataClient.Release(context.WithoutCancel(c), hold)
+	}
+	if err != nil {
+		return made, err
+	}
+	return h.ID.Order(), nil
+}
+
+func (c *Call) differenceOf(hold holdfast.HoldID) (int64, error) {
+	h, err := c.DataClient.GetHold(c, c.Event.EventRef, hold)
+	if err != nil || h.Change == nil {
+		return 0, err
+	}
+	return h.Change.DifferenceMinor, nil
+}
+
+// explainChange replaces the texts of those outcomes that other commands have too.
+func explainChange(err error) error {
+	refusal, ok := errors.AsType[*holdfast.Refusal](err)
+	if !ok {
+		return err
+	}
+	switch refusal.Outcome {
+	case holdfast.OrderNotPaid:
+		refusal.Reason = "tickets can be exchanged only when their order is paid; nothing was changed"
+	case holdfast.TicketUsed:
+		refusal.Reason = "a ticket that has entered cannot be exchanged; nothing was changed"
+	case holdfast.SoldOut:
+		refusal.Reason = "that section, or one of its days, has no places left; nothing was changed"
+	case holdfast.AmountMismatch:
+		refusal.Reason = "the difference has changed since the review: look at it again; nothing was changed"
+	case holdfast.PaymentRequired:
+		refusal.Field = "by"
+		refusal.Reason = "the buyer owes a difference: take it in cash or by card, or waive it; nothing was changed"
+	}
+	return err
+}
+
+// storeBuyer stores personal data that follows from a change of seats, which has its own record.
+func (c *Call) storeBuyer(hold holdfast.HoldID, buyer person.Person) error {
+	blob, err := c.Vault.Encrypt(c, c.Event.ID, hold, buyer)
+	if err != nil {
+		return err
+	}
+	return person.StoreOf(c.DataClient).PutPerson(c, c.Event.EventRef, hold, blob)
+}
+
+// resolveChange reads the order, and finds the tickets and seats that a request names. there is the call for the new date.
+func (c *Call) resolveChange(there *Call, in *organizer.ChangeRequest) (change orderChange, err error) {
+	if change.method, err = holdfast.ParseManualMethod(in.By); err != nil {
+		return change, err
+	}
+	if in.Waive && in.By != "" {
+		return change, invalidOrder("waive", "give either a payment method or waive; nothing was changed")
+	}
+	if change.order, err = c.Order(in.Order); err != nil {
+		return change, err
+	}
+	if change.tickets, err = ticketsToExchange(&change.order.Order, in); err != nil {
+		return change, err
+	}
+	selection := in.Selection
+	if err := completeSelection(&selection, c.Event, there.Event, change.tickets); err != nil {
+		return change, err
+	}
+	units, err := there.freeSeats(selection.Seats)
+	if err != nil {
+		return change, err
+	}
+	selection.Seats = nil
+	change.hold = client.StaffHoldRequest{Event: there.Event.EventRef, Order: change.order.ID, Allocation: in.Allocation,
+		Selections: Selections(&selection), PriceTypes: in.PriceTypes}
+	if len(in.PriceTypes) == 0 {
+		change.sortByNumber(units)
+	}
+	if len(units) > 0 {
+		change.hold.Selections = slices.Insert(change.hold.Selections, 0, client.Selection(client.SeatIndexes(units)))
+	}
+	for _, t := range change.tickets {
+		change.hold.Replaces = append(change.hold.Replaces, t.Number)
+	}
+	return change, nil
+}
+
+// sortByNumber puts the tickets in the order in which the shard passes their price types on. Each of the units stays
+// with its ticket.
+func (change *orderChange) sortByNumber(units []holdfast.SeatIndex) {
+	isExtra := func(t holdfast.Ticket) bool { return t.Extra }
+	before := slices.DeleteFunc(slices.Clone(change.tickets), isExtra)
+	slices.SortFunc(change.tickets, func(a, b holdfast.Ticket) int { return cmp.Compare(a.Number, b.Number) })
+	if len(units) != len(before) {
+		return
+	}
+	named := slices.Clone(units)
+	for i, t := range slices.DeleteFunc(slices.Clone(change.tickets), isExtra) {
+		units[i] = named[slices.Index(before, t)]
+	}
+}
+
+// ticketsToExchange returns the tickets that a request names, each once.
+func ticketsToExchange(o *holdfast.Order, in *organizer.ChangeRequest) (tickets []holdfast.Ticket, _ error) {
+	if in.All {
+		tickets = slices.DeleteFunc(slices.Clone(o.Tickets), func(t holdfast.Ticket) bool {
+			return !t.Valid() || !t.Holder.IsZero()
+		})
+		if len(tickets) == 0 || len(in.Tickets) > 0 {
+			return nil, invalidOrder("tickets", "give either all or tickets, with at least one valid ticket; nothing was changed")
+		}
+	}
+	for _, name := range in.Tickets {
+		t, err := ticketNamed(o, name)
+		switch {
+		case err != nil:
+			return nil, err
+		case !t.Valid():
+			return nil, invalidOrder("tickets", "ticket %s is not valid, but %s; nothing was changed", name, t.Status)
+		case !t.Holder.IsZero():
+			return nil, invalidOrder("tickets",
+				"a friend has ticket %s: give it back to the buyer first; nothing was changed", name)
+		case !slices.Contains(tickets, t):
+			tickets = append(tickets, t)
+		}
+	}
+	return tickets, nil
+}
+
+// completeSelection checks that a selection has one seat for each ticket. For another date, it defaults to the same seats and
+// the same add-ons.
+func completeSelection(s *organizer.Selection, from, to *view.Event, tickets []holdfast.Ticket) error {
+	var same []string
+	extras := map[string]int{}
+	for _, t := range tickets {
+		if t.Extra {
+			extras[from.Spec.Tiers[t.Tier].Name]++
+		} else {
+			same = append(same, from.Layout.Label(t.Seat))
+		}
+	}
+	if from.ID != to.ID && len(s.Seats)+s.Best+s.Wheelchair+s.General == 0 {
+		s.Seats = same
+	}
+	if from.ID != to.ID && len(s.Extras) == 0 {
+		s.Extras = extras
+	}
+	switch count := len(s.Seats) + s.Best + s.Wheelchair + s.General; {
+	case count != len(same):
+		return invalidOrder("seats", "give one seat for each ticket (%d), not %d; nothing was changed", len(same), count)
+	case count+len(s.Extras) == 0:
+		return invalidOrder("tickets", "choose tickets to exchange, or add-ons to buy; nothing was changed")
+	}
+	return nil
+}
+
+// freeSeats finds the named seats, and fails if one is not free.
+func (c *Call) freeSeats(names []string) ([]holdfast.SeatIndex, error) {
+	if len(names) == 0 {
+		return nil, nil
+	}
+	states, err := c.DataClient.Seats(c, c.Event.EventRef)
+	if err != nil {
+		return nil, err
+	}
+	units, err := c.findSeats("seats", names, func(unit holdfast.SeatIndex, _ string) bool {
+		return states.States[unit] == holdfast.Free
+	})
+	for _, unit := range units {
+		if state := states.States[unit]; state != holdfast.Free {
+			return nil, invalidOrder("seats", "%s is %s on that date: choose another seat; nothing was changed",
+				c.Event.Layout.Label(unit), state)
+		}
+	}
+	return units, err
+}
+
+func (c *Call) errDate() error {
+	return apierror.Invalid("date", "give a date of the show %s; nothing was changed", c.Event.Spec.ShowName())
+}
+
+// onDate returns a copy of the call that is about a date of the same show. The empty name stands for the call's own.
+func (c *Call) onDate(name string) (*Call, error) {
+	there := *c
+	if name == "" {
+		return &there, nil
+	}
+	date, err := c.DataClient.Event(c, ParseEventRef(name))
+	if errors.Is(err, holdfast.NotFound) || err == nil && date.ID != c.Event.ID && !slices.Contains(c.Event.Dates, date.ID) {
+		return nil, c.errDate()
+	}
+	there.Event = &date
+	return &there, err
+}
+
+// findSuccessor returns the order that an earlier try of a request has made: the latest that fits.
+func (c *Call) findSuccessor(date holdfast.EventID, in *organizer.ChangeRequest) (found holdfast.OrderID, _ error) {
+	o, err := c.Order(in.Order)
+	if err != nil {
+		return found, err
+	}
+	fits := func(tickets []holdfast.TicketNumber) bool { return in.All == (len(tickets) > 0) }
+	if len(in.Tickets) > 0 {
+		named, _ := ticketNamed(&o.Order, in.Tickets[0])
+		fits = func(tickets []holdfast.TicketNumber) bool { return slices.Contains(tickets, named.Number) }
+	}
+	for _, link := range slices.Backward(o.Links) {
+		if link.Relation == holdfast.Successor && link.Event == date && fits(link.Tickets) {
+			return link.Order, nil
+		}
+	}
+	return found, apierror.NotFound("order")
+}

@@ -1,0 +1,69 @@
+package operation
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+func init() {
+	handle(organizer.GetStatement, getStatement)
+	handle(organizer.ListAttention, listAttention)
+}
+
+func getStatement(c *Call, in *organizer.StatementRequest) (out organizer.Statement, _ error) {
+	dates := []view.Event{*c.Event}
+	isShow, err := c.asksForShow(in.Dates)
+	if isShow {
+		dates, err = c.DataClient.Dates(c, c.Event)
+	}
+	if err != nil {
+		return out, err
+	}
+	out = organizer.Statement{Title: cmp.Or(c.Event.Spec.Title, c.Event.Name), Currency: c.Event.Spec.Currency}
+	out.Prices = []view.PriceLine{}
+	for _, date := range dates {
+		if date.Spec.Currency != out.Currency {
+			return out, apierror.Invalid("dates", "the dates differ in their currency: ask for each by itself")
+		}
+		part, err := conn.Ask(c, c.Client, date.EventRef, query.Statement, query.None{}, conn.MemberTimeout(conn.TimeoutDefault))
+		if err != nil {
+			return out, err
+		}
+		out.Add(&part)
+		share := organizer.StatementDate{Event: date.Name, Tickets: part.Tickets, GrossMinor: part.GrossMinor,
+			NetMinor: part.NetMinor}
+		if starts := date.Spec.Details.Starts; starts.IsSet() {
+			share.Starts = timezone.In(starts.UnixMs, date.Spec.TimeZone.Name)
+		}
+		out.Dates = append(out.Dates, share)
+	}
+	return out, nil
+}
+
+func listAttention(c *Call, _ *organizer.None) (organizer.AttentionList, error) {
+	request := query.AttentionRequest{Organization: c.User.Organization, NowMs: c.now().UnixMilli()}
+	parts, err := conn.AskShards(c, c.Client, query.Attention, request)
+	var events []query.EventAttention
+	for _, part := range parts {
+		events = append(events, part.Answer...)
+	}
+	slices.SortFunc(events, func(a, b query.EventAttention) int { return cmp.Compare(b.ID, a.ID) })
+	list := organizer.AttentionList{Items: []organizer.EventAttention{}}
+	events = slices.CompactFunc(events, func(a, b query.EventAttention) bool { return a.ID == b.ID })
+	for _, e := range events[:min(len(events), query.AttentionEventsMax)] {
+		item := organizer.EventAttention{Event: e.ID.String(), Name: e.Name, Title: cmp.Or(e.Title, e.Name),
+			Attention: e.Attention}
+		if e.StartsMs != 0 {
+			item.Starts = timezone.In(e.StartsMs, e.TimeZone)
+		}
+		list.Items = append(list.Items, item)
+	}
+	return list, err
+}

@@ -1,0 +1,52 @@
+package checkout
+
+import (
+	"context"
+	"errors"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+)
+
+// This file settles the difference of a buyer's change of an order.
+
+// ConfirmChange completes the change of a hold if nothing is to pay. Otherwise it begins the payment of the difference, or
+// returns the one in progress. h must have Change set, and event is its date. If the difference is not shownMinor, the error
+// is ErrHoldChanged.
+func (s *Service) ConfirmChange(ctx context.Context, event *eventcache.Event, h holdfast.Hold, shownMinor int64) (
+	result BeginResult, err error,
+) {
+	switch {
+	case h.Change.Refused != 0:
+		return result, &holdfast.Refusal{Op: "change order", Outcome: h.Change.Refused}
+	case h.Change.DifferenceMinor != shownMinor:
+		return result, ErrHoldChanged
+	}
+	due := holdfast.Money{AmountMinor: max(shownMinor, 0), Currency: h.Change.Currency}
+	result = BeginResult{Hold: h, Expires: s.Now().Add(h.TimeLeft()), Quote: billOf(event, h.Tickets, h.OrderFee, due)}
+	if due.AmountMinor == 0 {
+		order, err := s.Client.Sell(ctx,
+			client.SellRequest{Event: event.Ref, Hold: h.ID, SaleKind: holdfast.SoldWithoutCharge, Amount: due})
+		result.Order = &order
+		return result, err
+	}
+	payments := s.Accounts.For(event)
+	if payments == nil {
+		return result, ErrUnavailable
+	}
+	if h.State != holdfast.HoldHeld {
+		if result.Form, err = payments.GetOrCreate(ctx, s.CurrentAttempt(event, h)); !errors.Is(err, ErrAttemptFailed) {
+			return result, err
+		}
+	}
+	// The old tickets end with the sale, so the money must be there by then.
+	result.Hold, err = s.Client.BeginPayment(ctx, client.PaymentRequest{Event: event.Ref, Buyer: h.Buyer, Hold: h.ID,
+		Attempt: h.Attempt + 1, Amount: due, CaptureMethod: holdfast.CaptureAutomatic})
+	if err != nil {
+		return result, err
+	}
+	result.Expires = s.Now().Add(result.Hold.TimeLeft())
+	result.Form, err = payments.GetOrCreate(ctx, s.CurrentAttempt(event, result.Hold))
+	return result, err
+}

@@ -1,0 +1,225 @@
+package checkouthttp
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/orders"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/present"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// This file has the pages of a buyer's change: the choice, its review, and the payment of the difference.
+
+func (s *Service) changePage(r *server.Request, order holdfast.Order) error {
+	token := s.cfg.Orders.LinkToken(r, order)
+	own := r.Event.Settings()
+	date, err := s.dateOfShow(r, r.FormValue("date"))
+	if err != nil {
+		return err
+	}
+	isOtherDate := date.Ref.ID != own.ID
+	v := page.ChangeView{Action: orders.ChangePath(order.ID, "", token), Token: token, Date: date.Ref.Name,
+		Order: clustersecret.OrderPagePath(order.ID, token)}
+	for _, t := range order.Tickets {
+		if order.Allows(t, holdfast.MayExchange, s.cfg.Now()) && (isOtherDate || !t.Extra) {
+			v.Tickets = append(v.Tickets, page.Option{Value: strconv.Itoa(int(t.Number)), Price: money(order, t.Amounts.Total()),
+				Text: ordersummary.NewTicket(own.Layout, order.Code, t).LabelIn(r.Language())})
+		}
+	}
+	if len(v.Tickets) > 0 && len(own.Dates) > 0 {
+		if v.Dates, err = s.datesToExchangeFor(r); err != nil {
+			return err
+		}
+	}
+	r.Event = date
+	p := r.NewPage()
+	v.Frame = p.Frame
+	v.Event = present.EventHead(p)
+	v.Targets = exchangeTargets(p)
+	if order.MayBuyAddOns || isOtherDate {
+		v.Extras = present.Extras(p, nil)
+	}
+	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Change(w, v) })
+}
+
+func money(order holdfast.Order, minor int64) holdfast.Money {
+	return holdfast.Money{AmountMinor: minor, Currency: order.Amount.Currency}
+}
+
+// datesToExchangeFor returns the dates of r's show that are on sale and take exchanges, if there are several.
+func (s *Service) datesToExchangeFor(r *server.Request) (options []page.Option, _ error) {
+	dates, err := s.cfg.Checkout.Client.Dates(r.Context(), r.Event.Settings(), client.AllowStale())
+	for _, date := range dates {
+		if date.ID == r.Event.Ref.ID || date.Sale == holdfast.SaleOpen && date.Spec.Exchanges.Enabled {
+			text := eventinfo.When(&date.Spec, r.Language()) + " · " + date.Spec.Details.Venue.Name
+			options = append(options, page.Option{Value: date.Name, Text: strings.Trim(text, " ·")})
+		}
+	}
+	if len(options) < 2 {
+		return nil, err
+	}
+	return options, err
+}
+
+// The prefixes of the values of exchangeTargets.
+const (
+	targetTier    = "tier:"
+	targetSection = "section:"
+)
+
+// exchangeTargets returns what tickets can be exchanged for: each price category that has seats, and each
+// general-admission section.
+func exchangeTargets(p *server.PageRequest) (options []page.Option) {
+	spec := &p.View.Event.Spec
+	sections := present.Sections(p)
+	for _, tier := range present.Tiers(p) {
+		standing := 0
+		for _, section := range sections {
+			if section.General && section.Tier == tier.Index {
+				standing += section.Total
+				options = append(options, page.Option{Value: targetSection + p.Event.Spec().Sections[section.Index].Name,
+					Text: section.Name, Note: eventinfo.Days(spec, spec.Tiers[tier.Index].Days), Price: tier.Price})
+			}
+		}
+		if tier.Total > standing {
+			options = append(options, page.Option{Value: targetTier + p.Event.Spec().Tiers[tier.Index].Name, Text: tier.Name,
+				Note: p.Locale.Text("Best available seats"), Price: tier.Price})
+		}
+	}
+	return options
+}
+
+func (s *Service) changeForm(r *server.Request, order holdfast.Order) error {
+	if err := r.CheckCSRF(); err != nil {
+		return err
+	}
+	c := change{order: order, token: s.cfg.Orders.LinkToken(r, order)}
+	in := ChangeRequest{Date: r.PostFormValue("date"), Extras: map[string]int{}}
+	date, err := s.dateOfShow(r, in.Date)
+	if err != nil {
+		return err
+	}
+	for _, text := range r.PostForm["ticket"] {
+		number, _ := strconv.Atoi(text) // 0 is refused
+		in.Tickets = append(in.Tickets, number)
+	}
+	if tier, isTier := strings.CutPrefix(r.PostFormValue("target"), targetTier); isTier {
+		in.Tier = tier
+	} else {
+		in.Section = strings.TrimPrefix(r.PostFormValue("target"), targetSection)
+	}
+	spec := date.Spec()
+	for _, section := range spec.Extras() {
+		count, _ := strconv.Atoi(r.PostFormValue(present.ExtraField(section)))
+		in.Extras[spec.Tiers[spec.Sections[section].Tier.Index()].Name] += max(count, 0)
+	}
+	if c.Hold, err = s.holdChange(r, order, &in); err != nil {
+		r.SetErrorNotice(err)
+		return r.SeeOther(orders.ChangePath(order.ID, "", c.token) + "&date=" + date.Ref.Name)
+	}
+	return r.SeeOther(c.path())
+}
+
+// withChangePage is withChange for a page. If the change has ended, the order's page says so.
+func (s *Service) withChangePage(next func(*server.Request, change) error) func(*server.Request, holdfast.Order) error {
+	return func(r *server.Request, order holdfast.Order) error {
+		c, err := s.readChange(r, order)
+		switch {
+		case err != nil:
+			r.SetErrorNotice(err)
+			return r.SeeOther(clustersecret.OrderPagePath(order.ID, c.token))
+		case c.Change == nil:
+			return r.SeeOther(s.cfg.Secret.OrderPath(r.Event.Ref.ID, c.ID.Order(), 0))
+		}
+		return next(r, c)
+	}
+}
+
+// changeReviewPage shows the review or, once the payment has begun, its form. It never begins one.
+func (s *Service) changeReviewPage(r *server.Request, c change) error {
+	var status PaymentStatusResponse
+	if c.State != holdfast.HoldHeld || c.PaymentRefusal != 0 {
+		status, _ = s.changeStatus(r, c) // the page's script asks again
+	}
+	if status.State == "sold" {
+		return r.SeeOther(s.cfg.Secret.OrderPath(r.Event.Ref.ID, c.ID.Order(), 0))
+	}
+	if payments := s.cfg.Accounts.For(r.Event); c.State != holdfast.HoldHeld && status.State != "failed" && payments != nil {
+		return s.writeChangePayment(r.NewPage(), c, payments, status.Message)
+	}
+	from, err := s.cfg.Events.Get(r.Context(), c.order.Event.ID.String())
+	if err != nil {
+		return err
+	}
+	p := r.NewPage()
+	quote := c.Change
+	v := page.ChangeReviewView{Frame: p.Frame, Event: present.EventHead(p), Action: c.path(), Problem: status.Message,
+		Seats: present.Hold(p, c.Hold).Seats, OldWhen: eventinfo.When(from.Spec(), p.Locale),
+		New: money(c.order, quote.NewMinor), Old: money(c.order, -quote.OldMinor), DifferenceMinor: quote.DifferenceMinor,
+		Amount: money(c.order, max(quote.DifferenceMinor, -quote.DifferenceMinor))}
+	if quote.Refused != 0 {
+		v.Problem = server.ErrorText(p.Locale, &holdfast.Refusal{Outcome: quote.Refused})
+		v.IsRefused = true
+	}
+	for _, number := range quote.Tickets {
+		ticket := ordersummary.NewTicket(from.Settings().Layout, c.order.Code, c.order.Tickets[number-1])
+		v.Ending = append(v.Ending, ticket.LabelIn(p.Locale))
+	}
+	v.IsRefundStuck = slices.ContainsFunc(quote.Payouts, func(p holdfast.Payout) bool { return p.State != holdfast.RefundIsPending })
+	v.RemainingMs = c.TimeLeft().Milliseconds()
+	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.ChangeReview(w, v) })
+}
+
+func (s *Service) writeChangePayment(p *server.PageRequest, c change, payments checkout.Payments, failure string) error {
+	form, err := payments.GetOrCreate(p.Context(), s.cfg.Checkout.CurrentAttempt(p.Event, c.Hold))
+	if err != nil && !errors.Is(err, checkout.ErrAttemptFailed) {
+		return err
+	}
+	pay := payViewFor(p, payments, s.cfg.PublicURL+c.path(), c.Amount, holdfast.CaptureAutomatic)
+	pay.ClientSecret = form.ClientSecret
+	p.Policy.Pay = pay
+	v := page.CheckoutView{
+		Frame:   p.Frame,
+		Event:   present.EventHead(p),
+		State:   page.CheckoutPaying,
+		Hold:    *present.Hold(p, c.Hold),
+		Pay:     pay,
+		Bill:    present.Bill(p, checkout.AmountDue(p.Event, c.Hold)),
+		Confirm: "/api/v1/orders/" + c.order.ID.String() + "/changes/" + c.ID.String() + "/confirm?t=" + c.token,
+		Failure: failure,
+		GiveUp:  c.path(),
+	}
+	v.NewTab = s.newTabForm(p, holdfast.Hold{ID: c.order.ID.Hold(), Buyer: c.order.Buyer}, c.path())
+	v.Timer = &page.Timer{RemainingMs: c.TimeLeft().Milliseconds()}
+	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Checkout(w, v) })
+}
+
+func (s *Service) changeReviewForm(r *server.Request, c change) error {
+	if err := r.CheckCSRF(); err != nil {
+		return err
+	}
+	next := c.path()
+	shown, err := strconv.ParseInt(r.PostFormValue("difference"), 10, 64)
+	if r.PostFormValue("action") == "cancel" || err != nil {
+		err = s.releaseChange(r, c)
+		next = clustersecret.OrderPagePath(c.order.ID, c.token)
+	} else {
+		_, err = s.confirmChange(r, c, shown)
+	}
+	if err != nil {
+		r.SetErrorNotice(err)
+	}
+	return r.SeeOther(next)
+}

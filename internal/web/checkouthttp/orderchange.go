@@ -1,0 +1,263 @@
+package checkouthttp
+
+import (
+	"maps"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/orderjson"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+	"github.com/holdfast-db/holdfast/internal/web/orders"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// This file has the API with which buyers exchange tickets and buy add-ons; changepages.go has the pages. A change holds
+// what is new, and shows the difference. Confirming it completes it, or begins the payment that will.
+
+// ChangeRequest names the tickets that end, and what the buyer wants instead or in addition. New tickets need one of seats,
+// tier and section.
+type ChangeRequest struct {
+	Tickets []int                `json:"tickets,omitempty"` // their numbers in the order; none for only add-ons
+	Date    string               `json:"date,omitempty"`    // the name of another date of the show
+	Seats   []holdfast.SeatIndex `json:"seats,omitempty"`   // one for each ticket
+	Tier    string               `json:"tier,omitempty"`    // the best seats of this price category, side by side
+	Section string               `json:"section,omitempty"` // places in this general-admission section
+	// The count of each add-on, by its name. Those among the tickets are replaced by the same in any case.
+	Extras map[string]int `json:"extras,omitempty"`
+}
+
+// ChangeResponse is a change that is held, and not yet confirmed. The old tickets are still valid.
+type ChangeResponse struct {
+	ID       string                 `json:"id"`
+	Event    string                 `json:"event"` // the name of the date of the new seats
+	Seats    []organizer.TicketSeat `json:"seats"`
+	Currency holdfast.Currency      `json:"currency"`
+	NewMinor int64                  `json:"new_minor"`
+	OldMinor int64                  `json:"old_minor"` // what was paid for the tickets that end, and is not refunded
+	// What the buyer pays or, if it is negative, gets back.
+	DifferenceMinor int64 `json:"difference_minor"`
+	RemainingMs     int64 `json:"remaining_ms"`
+}
+
+// ChangeConfirmation accepts a change. If its difference is another by now, the answer is hold_changed.
+type ChangeConfirmation struct {
+	DifferenceMinor int64 `json:"difference_minor"`
+}
+
+// A change is the hold of a change of an order. It has no Change once it is sold.
+type change struct {
+	holdfast.Hold
+	order holdfast.Order
+	token string // of the order's link
+}
+
+func (c change) path() string { return orders.ChangePath(c.order.ID, "/"+c.ID.String(), c.token) }
+
+func (s *Service) postChange(r *server.Request, order holdfast.Order) error {
+	var in ChangeRequest
+	if err := r.ReadJSON(&in); err != nil {
+		return err
+	}
+	h, err := s.holdChange(r, order, &in)
+	if err != nil {
+		return err
+	}
+	e := r.Event.Settings()
+	out := ChangeResponse{ID: h.ID.String(), Event: e.Name, Currency: e.Spec.Currency, NewMinor: h.Change.NewMinor,
+		OldMinor: h.Change.OldMinor, DifferenceMinor: h.Change.DifferenceMinor, RemainingMs: h.TimeLeft().Milliseconds()}
+	for _, t := range h.Tickets {
+		out.Seats = append(out.Seats, orderjson.Seat(t, &e.Spec, e.Layout))
+	}
+	return r.JSON(http.StatusCreated, out)
+}
+
+// holdChange makes the hold of a change, and returns it with Change set. It makes r a request about the new date.
+func (s *Service) holdChange(r *server.Request, order holdfast.Order, in *ChangeRequest) (h holdfast.Hold, _ error) {
+	request, err := in.resolve(&order, r.Event.Spec())
+	if err != nil {
+		return h, err
+	}
+	date, err := s.dateOfShow(r, in.Date)
+	if err != nil {
+		return h, err
+	}
+	c := s.cfg.Checkout.Client
+	if pending := order.LinkTo(holdfast.PendingChange); pending != nil { // its seats may be wanted again
+		id := pending.Order.Hold()
+		_ = c.Release(r.Context(), client.HoldRef{Event: holdfast.EventRef{ID: pending.Event}, Buyer: id.StaffBuyer(), Hold: id})
+	}
+	r.Event = date
+	request.Event = date.Ref
+	if h, err = c.HoldChange(r.Context(), request); err != nil {
+		return h, err
+	}
+	if h, err = c.GetHold(r.Context(), date.Ref, h.ID); err == nil && h.Change == nil {
+		err = &holdfast.Refusal{Op: "change order", Outcome: holdfast.HoldReleased}
+	}
+	return h, err
+}
+
+// resolve returns the request without its date. spec is that of the order's event.
+func (in *ChangeRequest) resolve(order *holdfast.Order, spec *eventspec.Spec) (out client.ChangeRequest, _ error) {
+	out.Order = order.ID
+	extras := map[string]int{}
+	maps.Copy(extras, in.Extras)
+	count := 0
+	for _, number := range slices.Compact(slices.Sorted(slices.Values(in.Tickets))) {
+		if number < 1 || number > len(order.Tickets) || int(order.Tickets[number-1].Tier) >= len(spec.Tiers) {
+			return out, apierror.Invalid("tickets", "the order has no ticket %d", number)
+		}
+		t := order.Tickets[number-1]
+		out.Replaces = append(out.Replaces, t.Number)
+		if t.Extra {
+			extras[spec.Tiers[t.Tier].Name]++
+		} else {
+			count++
+		}
+	}
+	switch {
+	case count == 0:
+	case len(in.Seats) > 0:
+		out.Selections = append(out.Selections, client.SeatIndexes(in.Seats))
+	case in.Section != "":
+		out.Selections = append(out.Selections, client.General{Count: count, Section: in.Section})
+	case in.Tier != "":
+		out.Selections = append(out.Selections, client.Best{Count: count, Tier: in.Tier})
+	default:
+		return out, apierror.InvalidInput("tier", "change_without_seats", "say what the tickets are to be exchanged for")
+	}
+	for _, name := range slices.Sorted(maps.Keys(extras)) {
+		if extras[name] != 0 {
+			out.Selections = append(out.Selections, client.Extra{Name: name, Count: extras[name]})
+		}
+	}
+	if len(out.Selections) == 0 || count == 0 && len(in.Seats)+len(in.Section)+len(in.Tier) > 0 {
+		return out, apierror.InvalidInput("tickets", "change_incomplete", "choose tickets to exchange, or add-ons to buy")
+	}
+	return out, nil
+}
+
+// dateOfShow returns a date of the show that r is about. The empty name stands for r's own.
+func (s *Service) dateOfShow(r *server.Request, name string) (*eventcache.Event, error) {
+	if name == "" {
+		return r.Event, nil
+	}
+	date, err := s.cfg.Events.Get(r.Context(), name)
+	if err == nil && date.FirstDate() != r.Event.FirstDate() {
+		return nil, apierror.NotFound("date")
+	}
+	return date, err
+}
+
+// withChange wraps a handler of the change that the path names. It makes r a request about the date of that change.
+func (s *Service) withChange(next func(*server.Request, change) error) func(*server.Request, holdfast.Order) error {
+	return func(r *server.Request, order holdfast.Order) error {
+		c, err := s.readChange(r, order)
+		if err != nil {
+			return err
+		}
+		return next(r, c)
+	}
+}
+
+func (s *Service) readChange(r *server.Request, order holdfast.Order) (c change, err error) {
+	c = change{order: order, token: s.cfg.Orders.LinkToken(r, order)}
+	at := slices.IndexFunc(order.Links, func(link holdfast.OrderLink) bool {
+		return link.Order.Hold().String() == r.PathValue("change") &&
+			(link.Relation == holdfast.PendingChange || link.Relation == holdfast.Successor)
+	})
+	if at < 0 {
+		return c, errChangeEnded
+	}
+	link := order.Links[at]
+	date, err := s.cfg.Events.Get(r.Context(), link.Event.String())
+	if err != nil {
+		return c, err
+	}
+	r.Event = date
+	c.Hold, err = s.cfg.Checkout.Client.GetHold(r.Context(), date.Ref, link.Order.Hold())
+	return c, err
+}
+
+var errChangeEnded = apierror.New(http.StatusGone, holdfast.HoldExpired.String(),
+	"this change has ended, and the order is as it was; anything that was charged for it is refunded").WithSubcode("change_ended")
+
+// confirmChange also returns the order if an earlier request has completed the change.
+func (s *Service) confirmChange(r *server.Request, c change, shownMinor int64) (p checkout.BeginResult, err error) {
+	if c.Change == nil {
+		order, err := s.cfg.Checkout.Client.GetOrder(r.Context(), r.Event.Ref, c.ID.Order())
+		return checkout.BeginResult{Order: &order}, err
+	}
+	if err := s.limitPayments(r); err != nil {
+		return p, err
+	}
+	if c.State == holdfast.HoldHeld {
+		if err := s.cfg.Orders.CopyBuyer(r, c.order.ID); err != nil {
+			return p, err
+		}
+	}
+	if p, err = s.cfg.Checkout.ConfirmChange(r.Context(), r.Event, c.Hold, shownMinor); err == nil {
+		s.paymentBegun(r, &p, true)
+	}
+	return p, err
+}
+
+func (s *Service) postChangeCheckout(r *server.Request, c change) error {
+	var in ChangeConfirmation
+	if err := r.ReadJSON(&in); err != nil {
+		return err
+	}
+	p, err := s.confirmChange(r, c, in.DifferenceMinor)
+	if err != nil {
+		return err
+	}
+	return r.JSON(http.StatusOK, s.newCheckoutResponse(r.Event, p, s.cfg.Secret.OrderToken(r.Event.Ref.ID, c.ID.Order(), 0)))
+}
+
+// changeStatus checks the payment of a change, which completes it if the buyer has paid.
+func (s *Service) changeStatus(r *server.Request, c change) (PaymentStatusResponse, error) {
+	status := checkout.PaymentStatus{State: checkout.PaymentSold}
+	var expires time.Time
+	if c.Change != nil {
+		var err error
+		if status, expires, err = s.cfg.Checkout.Status(r.Context(), r.Event, c.Buyer, c.ID); err != nil {
+			return PaymentStatusResponse{}, err
+		}
+		s.paymentChecked(c.ID, status)
+	}
+	token := s.cfg.Secret.OrderToken(r.Event.Ref.ID, c.ID.Order(), 0)
+	return s.newPaymentStatusResponse(r, c.ID.Order(), token, status, expires), nil
+}
+
+func (s *Service) getChangeStatus(r *server.Request, c change) error {
+	status, err := s.changeStatus(r, c)
+	if err != nil {
+		return err
+	}
+	return r.JSON(http.StatusOK, status)
+}
+
+// releaseChange gives up a change, and its payment if that has begun.
+func (s *Service) releaseChange(r *server.Request, c change) error {
+	ref := client.HoldRef{Event: r.Event.Ref, Buyer: c.Buyer, Hold: c.ID}
+	if c.State == holdfast.HoldPaying {
+		if _, err := s.cfg.Checkout.Client.CancelPayment(r.Context(), ref); err != nil {
+			return err
+		}
+	}
+	return s.cfg.Checkout.Client.Release(r.Context(), ref)
+}
+
+func (s *Service) deleteChange(r *server.Request, c change) error {
+	if err := s.releaseChange(r, c); err != nil {
+		return err
+	}
+	return r.NoContent()
+}

@@ -1,0 +1,529 @@
+package frontend
+
+import (
+	"bytes"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/orders"
+)
+
+// This file plays random histories of one purchase. After each step, everything that tells of its orders must say the same,
+// and that must be what the payment provider and the cashiers have.
+
+// A history is a purchase, with all orders that changes have made of it.
+type history struct {
+	*fullShop
+	random *rand.Rand
+	buyer  *browser // nil if staff have sold it
+	orders []string
+	latest map[string]organizer.Order // from the newest webhook of each order
+	steps  int
+	isOver bool // a date is cancelled
+}
+
+// A historyStep does something to an order. It returns a refusal, or errSkipped, if it has changed nothing.
+type historyStep struct {
+	name string
+	play func(h *history, o *holdfast.Order) error
+	// The topics of the emails and the webhooks that it may cause. It must cause the first webhook.
+	emails, hooks string
+}
+
+var errSkipped = errors.New("the step does not fit the order")
+
+const refundHooks = " refund_granted refunded refund_failed"
+
+var historySteps = []historyStep{
+	{"refund a ticket", (*history).refundTicket, "refunded", refundHooks},
+	{"goodwill", (*history).refundAmount, "refunded", refundHooks},
+	{"pay a part of the invoice", (*history).payInvoice, "invoice_part_paid invoice_paid", "? invoice_part_paid invoice_paid"},
+	{"correct the payment method", (*history).correctPayment, "", "payment_corrected"},
+	{"pay out", (*history).payOut, "refunded", "refunded"},
+	{"staff exchange", (*history).exchangeAtCounter, "exchanged refunded", "exchanged" + refundHooks},
+	{"staff sell an add-on", (*history).sellAddOn, "paid", "add_ons_bought paid"},
+	{"the buyer exchanges", (*history).exchangeOnline, "exchanged refunded", "exchanged" + refundHooks},
+	{"the buyer adds an add-on", (*history).buyAddOn, "paid", "add_ons_bought paid"},
+	{"the bank returns refunds", (*history).bounce, "", "refund_failed"},
+	{"disconnect, refund, reconnect", (*history).refundWithoutAccount, "refunded", refundHooks + " refund_retried"},
+	{"dispute", (*history).dispute, "disputed dispute_won dispute_lost refunded",
+		"disputed dispute_won dispute_lost" + refundHooks},
+	{"cancel the date", (*history).cancelDate, "event_cancelled refunded cancelled", "? event_cancelled cancelled" + refundHooks},
+}
+
+var salesChannels = []string{"online", "cash", "online", "invoice", "card", "online", "complimentary"}
+
+func TestEverythingAgreesAboutAnOrder(t *testing.T) {
+	seeds := soak.Pick(2*len(salesChannels), 400)
+	var mu sync.Mutex
+	played := map[string]int{}
+	ran := 0
+	t.Run("histories", func(t *testing.T) {
+		for seed := range seeds {
+			t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+				t.Parallel()
+				steps := playHistory(t, seed)
+				mu.Lock()
+				defer mu.Unlock()
+				ran++
+				for _, name := range steps {
+					played[name]++
+				}
+			})
+		}
+	})
+	for _, step := range historySteps {
+		if ran == seeds && played[step.name] == 0 {
+			t.Errorf("no history has played the step %q: %v", step.name, played)
+		}
+	}
+}
+
+func playHistory(t *testing.T, seed int) (played []string) {
+	random := rand.New(rand.NewPCG(uint64(seed), 67))
+	file := []string{twoDatesFile, festivalFile}[seed%2] + []string{withFees, withFees, withoutFees}[seed%3]
+	h := &history{fullShop: newFullShop(t, file), random: random, latest: map[string]organizer.Order{}}
+	if channel := salesChannels[seed%len(salesChannels)]; channel == "online" {
+		h.buyer = newBrowser(t)
+		h.orders = []string{h.buy(h.buyer, 3, "ann@example.org")}
+	} else {
+		h.orders = []string{staffCall(h.fullShop, organizer.Sell, organizer.SellRequest{
+			EventAction: organizer.EventAction{Event: "first"}, Selection: organizer.Selection{General: 3, Section: "Good"},
+			By: channel, Name: "Ann", Mail: "ann@example.org"}).Order}
+	}
+	h.compareMessages(historyStep{name: "the sale", emails: "paid invoiced", hooks: "? paid invoiced captured"})
+	h.compareAll()
+	for tries := 0; tries < 60 && len(played) < 9 && !t.Failed(); tries++ {
+		step := oneOf(random, historySteps...)
+		if tries == 0 { // each step gets its turn on a fresh order
+			step = historySteps[(seed+7)%len(historySteps)]
+		}
+		err := step.play(h, new(h.order(oneOf(random, h.orders...))))
+		if err != nil {
+			if err != errSkipped && !errors.As(err, new(*holdfast.Refusal)) && !errors.Is(err, holdfast.Invalid) {
+				t.Fatalf("%s: %v", step.name, err)
+			}
+			h.compareMessages(historyStep{name: step.name + ", refused", hooks: "?"})
+			continue
+		}
+		t.Log(step.name)
+		h.steps++
+		played = append(played, step.name)
+		h.compareMessages(step)
+		h.compareAll()
+	}
+	return played
+}
+
+func oneOf[T any](random *rand.Rand, all ...T) T { return all[random.IntN(len(all))] }
+
+func tryCall[In, Out any](h *history, op organizer.Operation[In, Out], in In) error {
+	_, err := op.Call(h.t.Context(), h.staff, in)
+	return err
+}
+
+// anyTicket prefers a valid ticket.
+func (h *history) anyTicket(o *holdfast.Order) holdfast.Ticket {
+	return oneOf(h.random, append(slices.DeleteFunc(slices.Repeat(o.Tickets, 5), func(t holdfast.Ticket) bool { return !t.Valid() }),
+		o.Tickets...)...)
+}
+
+// hasFailedRefund reports whether reconciliation would stop at a dead letter.
+func (h *history) hasFailedRefund() bool {
+	return slices.ContainsFunc(h.orders, func(id string) bool { return h.order(id).Balance.RefundFailedMinor > 0 })
+}
+
+func (h *history) refundTicket(o *holdfast.Order) error {
+	t := h.anyTicket(o)
+	if t.Actions&holdfast.StaffMayRefund == 0 {
+		return errSkipped
+	}
+	return tryCall(h, organizer.Refund, organizer.RefundRequest{OrderAction: h.action(o.ID.String()),
+		Tickets: []string{strconv.Itoa(int(t.Number))}, AmountMinor: oneOf(h.random, nil, nil, new(int64(5_00))),
+		By: oneOf(h.random, "", "", "", "cash"), Reason: oneOf(h.random, "buyer", "organizer")})
+}
+
+func (h *history) refundAmount(o *holdfast.Order) error {
+	return tryCall(h, organizer.Refund, organizer.RefundRequest{OrderAction: h.action(o.ID.String()), AmountMinor: new(int64(3_33))})
+}
+
+func (h *history) payInvoice(o *holdfast.Order) error {
+	return tryCall(h, organizer.RecordPayment, organizer.InvoicePayment{OrderAction: h.action(o.ID.String()),
+		AmountMinor: oneOf(h.random, nil, new(o.Balance.DueMinor/2)), By: oneOf(h.random, "cash", "transfer")})
+}
+
+func (h *history) correctPayment(o *holdfast.Order) error {
+	by := oneOf(h.random, "cash", "card", "transfer")
+	if len(o.Payments) == 0 || o.Payments[len(o.Payments)-1].Method.String() == by {
+		return errSkipped
+	}
+	return tryCall(h, organizer.CorrectPayment, organizer.PaymentCorrection{OrderAction: h.action(o.ID.String()),
+		Payment: strconv.Itoa(len(o.Payments)), By: by})
+}
+
+func (h *history) payOut(o *holdfast.Order) error {
+	owed := o.RefundsIn(holdfast.RefundIsDue, holdfast.RefundHasFailed)
+	if len(owed) == 0 {
+		return errSkipped
+	}
+	staffCall(h.fullShop, organizer.PayOutRefund, organizer.RefundPayout{OrderAction: h.action(o.ID.String()),
+		Refund: strconv.Itoa(int(owed[0].Number)), By: oneOf(h.random, "cash", "transfer")})
+	return nil
+}
+
+// target returns a date, and either a tier with seats or a section.
+func (h *history) target() (date, tier, section string) {
+	date = oneOf(h.random, h.dates...).Name
+	if section = oneOf(h.random, "Good", "Best"); section == "Best" && len(h.dates) > 1 {
+		return date, "Best", ""
+	}
+	return date, "", section
+}
+
+func (h *history) exchangeAtCounter(o *holdfast.Order) error {
+	t := h.anyTicket(o)
+	date, tier, section := h.target()
+	in := organizer.ChangeRequest{OrderAction: h.action(o.ID.String()), Date: date, Tickets: []string{strconv.Itoa(int(t.Number))},
+		Selection: organizer.Selection{General: 1, Section: section}, By: oneOf(h.random, "", "cash", "card")}
+	if tier != "" {
+		in.Selection = organizer.Selection{Best: 1, Tier: tier}
+	}
+	in.Waive = in.By == "" && h.random.IntN(2) == 0
+	return h.changeAtCounter(in)
+}
+
+func (h *history) sellAddOn(o *holdfast.Order) error {
+	return h.changeAtCounter(organizer.ChangeRequest{OrderAction: h.action(o.ID.String()), By: "cash",
+		Selection: organizer.Selection{Extras: map[string]int{"Parking": 1}}})
+}
+
+func (h *history) changeAtCounter(in organizer.ChangeRequest) error {
+	preview, err := organizer.PreviewChange.Call(h.t.Context(), h.staff, in)
+	if err != nil {
+		return err
+	}
+	made, err := organizer.ChangeOrder.Call(h.t.Context(), h.staff, in)
+	if err != nil {
+		return err
+	}
+	h.orders = append(h.orders, made.Order)
+	if moved := made.PaidMinor - made.RefundedMinor - made.OwedMinor(); moved != preview.DifferenceMinor {
+		h.t.Errorf("the difference was %d, and its preview %d", moved, preview.DifferenceMinor)
+	}
+	return nil
+}
+
+func (h *history) exchangeOnline(o *holdfast.Order) error {
+	in := checkouthttp.ChangeRequest{Tickets: []int{int(h.anyTicket(o).Number)}}
+	in.Date, in.Tier, in.Section = h.target()
+	return h.changeOnline(o, in)
+}
+
+func (h *history) buyAddOn(o *holdfast.Order) error {
+	return h.changeOnline(o, checkouthttp.ChangeRequest{Extras: map[string]int{"Parking": 1}})
+}
+
+func (h *history) changeOnline(o *holdfast.Order, in checkouthttp.ChangeRequest) error {
+	if h.buyer == nil {
+		return errSkipped
+	}
+	a, path := h.change(h.buyer, o.ID.String(), in, "pm_card_visa")
+	if path == "" {
+		return errSkipped
+	}
+	h.orders = append(h.orders, a.wantPayment("sold").Order)
+	return nil
+}
+
+// bounce fails the refunds of a payment, if the provider has made any.
+func (h *history) bounce(o *holdfast.Order) error {
+	if o.Ledger.Refunded == o.Ledger.ManuallyRefunded || o.Disputed || o.Ledger.ChargedBack > 0 || h.hasFailedRefund() {
+		return errSkipped
+	}
+	h.atBank(o.ID.String(), sandbox.ActFailRefunds)
+	return nil
+}
+
+func (h *history) refundWithoutAccount(o *holdfast.Order) error {
+	h.setAccount(false)
+	defer h.setAccount(true)
+	if err := h.refundAmount(o); err != nil {
+		return err
+	}
+	for _, id := range h.orders {
+		if b := h.order(id).Balance; b.RefundPendingMinor > 0 {
+			h.t.Errorf("money is on its way without an account: %+v", b)
+		}
+		h.compareOrder(new(h.order(id)))
+	}
+	return nil
+}
+
+// dispute opens a dispute, compares everything while it is open, and has the bank decide.
+func (h *history) dispute(o *holdfast.Order) error {
+	if o.Ledger.Captured == o.Ledger.Refunded || h.hasFailedRefund() || slices.ContainsFunc(o.Entries, func(e holdfast.LedgerEntry) bool {
+		return e.Kind == holdfast.LedgerDisputeOpened
+	}) {
+		return errSkipped
+	}
+	h.atBank(o.ID.String(), sandbox.ActDispute)
+	for _, id := range h.orders {
+		h.compareOrder(new(h.order(id)))
+	}
+	h.atBank(o.ID.String(), oneOf(h.random, sandbox.ActWinDispute, sandbox.ActWinDispute, sandbox.ActLoseDispute))
+	return nil
+}
+
+func (h *history) cancelDate(o *holdfast.Order) error {
+	if h.isOver || len(h.orders) < 2 || h.steps < 6 {
+		return errSkipped
+	}
+	h.isOver = true
+	must(h.t, conn.Of(h.g.client).Send(h.t.Context(), o.Event, &command.CancelEvent{Confirm: true}))
+	until(h.t, "the date's orders are refunded", func() bool {
+		return !slices.ContainsFunc(h.orders, func(id string) bool {
+			other := h.order(id)
+			return other.Event.ID == o.Event.ID && other.AllowsAny(holdfast.StaffMayRefund, time.Time{})
+		})
+	})
+	return nil
+}
+
+// compareMessages waits for the emails and webhooks of a step, and checks what they say.
+func (h *history) compareMessages(step historyStep) {
+	t := h.t
+	emails, hooks := h.settle()
+	allowed := strings.Fields(step.hooks)
+	var topics []string
+	for _, hook := range hooks {
+		sent := hook.Data.Order
+		topics = append(topics, strings.TrimPrefix(hook.Type, "order."))
+		if sent.Index >= h.latest[sent.Order].Index {
+			h.latest[sent.Order] = sent
+		}
+		isNamed := func(r organizer.OrderRefund) bool { return r.ID == hook.Data.Refund }
+		if hook.Data.Refund != "" && !slices.ContainsFunc(sent.Refunds, isNamed) {
+			t.Errorf("%s: the webhook %s names the refund %s, and has %+v", step.name, hook.Type, hook.Data.Refund, sent.Refunds)
+		}
+	}
+	isOther := func(topic string) bool { return !slices.Contains(allowed, topic) }
+	if slices.ContainsFunc(topics, isOther) || allowed[0] != "?" && !slices.Contains(topics, allowed[0]) {
+		t.Errorf("%s: the webhooks are %v, want those of %v", step.name, topics, allowed)
+	}
+	for _, email := range emails {
+		o := h.order(email.Hold.Order().String())
+		if !slices.Contains(strings.Fields(step.emails), email.Reason.String()) {
+			t.Errorf("%s: the buyer got the email %q", step.name, email.Message.Subject)
+		}
+		text := email.Message.Text
+		at := slices.IndexFunc(o.Refunds, func(r holdfast.Refund) bool { return r.Number == email.Refund })
+		if at >= 0 && !strings.Contains(text, sentenceOf(o.Refunds[at].State, o.Refunds[at].Method, o.Refunds[at].AmountMinor)) {
+			t.Errorf("%s: the email about %+v says:\n%s", step.name, o.Refunds[at], text)
+		}
+		claimsMoney := strings.Contains(text, "We have refunded") || strings.Contains(text, "We are refunding")
+		if claimsMoney && !slices.ContainsFunc(o.Refunds, func(r holdfast.Refund) bool { return r.Method == holdfast.Online }) {
+			t.Errorf("%s: the provider refunds nothing, but the email says:\n%s", step.name, text)
+		}
+		if o.InvoiceOpen && !strings.Contains(text, "Please pay "+euros(o.Balance.DueMinor)) {
+			t.Errorf("%s: %d is due, and the email says:\n%s", step.name, o.Balance.DueMinor, text)
+		}
+	}
+}
+
+// sentenceOf returns how buyers are told of refunded money, or "" if they are not.
+func sentenceOf(state holdfast.RefundState, method holdfast.PaymentMethod, minor int64) string {
+	if state == holdfast.RefundIsPaid && method != holdfast.Online {
+		return "The organizer has paid " + euros(minor) + " back"
+	}
+	return strings.Replace(map[holdfast.RefundState]string{
+		holdfast.RefundIsPaid:    "We have refunded AMOUNT",
+		holdfast.RefundIsPending: "We are refunding AMOUNT",
+		holdfast.RefundIsDue:     "The organizer owes you AMOUNT",
+		holdfast.RefundIsOnHold:  "A refund of AMOUNT waits",
+		holdfast.RefundHasFailed: "Your refund of AMOUNT could not be sent",
+	}[state], "AMOUNT", euros(minor), 1)
+}
+
+// compareAll compares each order, and then the sums of all.
+func (h *history) compareAll() {
+	t := h.t
+	var sum holdfast.Balance
+	byMethod := map[string]int64{}
+	valid := 0
+	for _, id := range h.orders {
+		o := h.order(id)
+		h.compareOrder(&o)
+		if sent := h.latest[id]; sent.Balance != o.Balance || sent.Status != o.Status.String() {
+			t.Errorf("the last webhook of %s has %s %+v, want %s %+v", o.Code, sent.Status, sent.Balance, o.Status, o.Balance)
+		}
+		sum.TotalMinor += o.Balance.TotalMinor
+		sum.DueMinor += o.Balance.DueMinor
+		sum.CreditMinor += o.Balance.CreditMinor - o.Balance.ExchangedMinor
+		for _, p := range o.Payments {
+			byMethod[p.Method.String()] += p.AmountMinor
+		}
+		for _, r := range o.RefundsIn(holdfast.RefundIsPaid) {
+			byMethod[r.Method.String()] -= r.AmountMinor
+		}
+		for _, ticket := range o.Tickets {
+			if !ticket.Extra && ticket.Status != holdfast.TicketExchanged {
+				valid++
+			}
+		}
+	}
+	if valid != 3 || sum.CreditMinor != 0 {
+		t.Errorf("exchanges have made %d of 3 tickets, and %d of money", valid, sum.CreditMinor)
+	}
+	for _, p := range h.bank.Payments() {
+		byMethod["online"] -= p.CapturedMinor - p.RefundedMinor
+	}
+	for _, day := range []time.Time{time.Now().Add(-24 * time.Hour), time.Now()} { // the test may pass midnight
+		for _, total := range staffCall(h.fullShop, organizer.GetTakings,
+			organizer.TakingsRequest{Day: day.UTC().Format(time.DateOnly)}).Totals {
+			if total.By != "invoice" {
+				byMethod[total.By] -= total.NetMinor()
+			}
+		}
+	}
+	maps.DeleteFunc(byMethod, func(_ string, minor int64) bool { return minor == 0 })
+	if len(byMethod) > 0 {
+		t.Errorf("the orders have %v more than the provider and the cash reports", byMethod)
+	}
+	h.compareStatement(sum)
+}
+
+func (h *history) compareStatement(sum holdfast.Balance) {
+	s := staffCall(h.fullShop, organizer.GetStatement,
+		organizer.StatementRequest{EventRef: organizer.EventRef{Event: "first"}, Dates: "all"})
+	var revenue, tax int64
+	for _, date := range h.dates {
+		sales, err := report.Sales(h.t.Context(), h.g.client, date)
+		must(h.t, err)
+		revenue += sales.Total.RevenueMinor
+		tax += sales.Total.TaxMinor
+	}
+	if s.GrossMinor != sum.TotalMinor || revenue != sum.TotalMinor || s.TaxMinor != -tax || s.OpenInvoicesMinor != sum.DueMinor {
+		h.t.Errorf("the orders are worth %d with %d due; the sales report has %d with %d tax, and the statement %+v",
+			sum.TotalMinor, sum.DueMinor, revenue, tax, s.Statement)
+	}
+	var subtotal int64
+	for _, price := range s.Prices {
+		subtotal += price.PriceMinor * int64(price.Count)
+	}
+	for _, line := range report.StatementLines(&s.Statement) {
+		if !line.IsSubtotal {
+			subtotal += line.Minor
+		} else if line.Minor != subtotal {
+			h.t.Errorf("%s is %d, and the lines above it add up to %d", line.Text, line.Minor, subtotal)
+		}
+	}
+}
+
+// compareOrder compares the shard's order with both JSON forms, both pages and the report.
+func (h *history) compareOrder(o *holdfast.Order) {
+	t := h.t
+	id := o.ID.String()
+	b := o.Balance
+	if b.PaidMinor+b.CreditMinor+b.DueMinor != b.TotalMinor+b.ExchangedMinor+b.RefundedMinor+b.OwedMinor()+b.ChargedBackMinor &&
+		b.ChargedBackMinor == 0 {
+		t.Errorf("the balance of %s is uneven: %+v", o.Code, b)
+	}
+	link := h.link(id)
+	var buyers orders.OrderResponse
+	visitor := newBrowser(t)
+	visitor.api(h.testFrontend, "GET", "/api/v1/orders/"+strings.TrimPrefix(link, "/o/"), nil).want(200).into(&buyers)
+	for name, json := range map[string]organizer.OrderBasics{"buyers": buyers.OrderBasics, "organizers": h.show(id).OrderBasics} {
+		if json.Balance != b || json.Status != o.Status.String() || len(json.Links) != len(h.orders)-1 {
+			t.Errorf("the JSON for %s has %+v, want %s %+v", name, json, o.Status, b)
+		}
+	}
+	page := visitor.get(h.testFrontend, link).want(200)
+	status := strings.ReplaceAll(o.Status.String(), "_", " ")
+	staff := h.dashboard(id).wantText(">" + strings.ToUpper(status[:1]) + status[1:] + "</span>")
+	for _, state := range []holdfast.RefundState{holdfast.RefundIsPaid, holdfast.RefundIsPending, holdfast.RefundIsDue,
+		holdfast.RefundIsOnHold, holdfast.RefundHasFailed} {
+		sums := map[string]int64{sentenceOf(state, holdfast.Online, 0): 0, sentenceOf(state, holdfast.InCash, 0): 0}
+		for _, r := range o.RefundsIn(state) {
+			sums[sentenceOf(state, r.Method, 0)] += r.AmountMinor
+			staff.wantText("<td>−" + euros(r.AmountMinor))
+		}
+		for sentence, minor := range sums {
+			start, _, _ := strings.Cut(sentence, euros(0))
+			if minor == 0 {
+				page.wantNoText(start + "€")
+			} else {
+				page.wantText(strings.Replace(sentence, euros(0), euros(minor), 1))
+			}
+		}
+	}
+	if b.DueMinor > 0 {
+		page.wantText("Please pay " + euros(b.DueMinor))
+		staff.wantText("Still to pay<td>" + euros(b.DueMinor))
+	}
+	if b.TotalMinor != o.Amount.AmountMinor {
+		page.wantText(`New total</th><td class="num">` + euros(b.TotalMinor))
+		staff.wantText("New total</strong><td><strong>" + euros(b.TotalMinor))
+	}
+	h.compareReport(o)
+}
+
+func (h *history) compareReport(o *holdfast.Order) {
+	b := o.Balance
+	row := h.reportRow(o)
+	want := map[string]any{"state": o.Status.String()}
+	if len(o.Payments) > 0 && o.SaleKind != holdfast.SoldByInvoice {
+		want["sold_by"] = map[holdfast.PaymentMethod]string{holdfast.InCash: "cash", holdfast.ByCard: "card",
+			holdfast.ByTransfer: "invoice", holdfast.Online: "payment"}[o.Payments[len(o.Payments)-1].Method]
+	}
+	var fees int64
+	for _, entry := range h.show(o.ID.String()).Ledger {
+		fees += entry.FeesMinor
+	}
+	for column, minor := range map[string]int64{"revenue": b.TotalMinor, "revenue_fees": fees, "paid": b.PaidMinor,
+		"credit": b.CreditMinor, "invoice_due": b.DueMinor, "exchanged": b.ExchangedMinor, "refunded": b.RefundedMinor,
+		"refund_pending": b.RefundPendingMinor, "refund_due": b.RefundDueMinor, "refund_failed": b.RefundFailedMinor,
+		"charged_back": b.ChargedBackMinor} {
+		want[column] = holdfast.Money{AmountMinor: minor, Currency: "eur"}.Decimal()
+	}
+	for column, value := range want {
+		if row[column] != value {
+			h.t.Errorf("the report has %s %q for %s, want %q", column, row[column], o.Code, value)
+		}
+	}
+}
+
+// reportRow returns an order's cells in the report of orders, by their columns.
+func (s *fullShop) reportRow(o *holdfast.Order) map[string]any {
+	file := staffCall(s, organizer.GetReport,
+		organizer.ReportRequest{EventRef: organizer.EventRef{Event: o.Event.ID.String()}, Report: "orders", Format: "csv"})
+	var text bytes.Buffer
+	must(s.t, file.Write(&text))
+	rows, err := csv.NewReader(strings.NewReader(strings.TrimPrefix(text.String(), "\ufeff"))).ReadAll()
+	must(s.t, err)
+	cells := map[string]any{}
+	for _, row := range rows {
+		for i := range row {
+			if row[0] == o.ID.String() {
+				cells[rows[0][i]] = row[i]
+			}
+		}
+	}
+	return cells
+}

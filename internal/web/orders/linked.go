@@ -1,0 +1,155 @@
+package orders
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/client/email"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// This file has what a change of an order needs of that order, and leads from one linked order to the next. Package
+// checkouthttp has the change itself.
+
+// ChangePath returns the path of the page on which the buyer changes an order, or of something below it.
+func ChangePath(id holdfast.OrderID, below, token string) string {
+	return "/o/" + id.String() + "/change" + below + "?t=" + token
+}
+
+// WithProvenBuyer is WithOrder for an API request that needs more than the link: see mayChange.
+func (s *Service) WithProvenBuyer(next func(*server.Request, holdfast.Order) error) server.Handler {
+	return s.withBuyersLink(func(r *server.Request, link ticketLink) error {
+		if !s.mayChange(r, link) {
+			return errNotVerified
+		}
+		return next(r, link.order)
+	})
+}
+
+// WithProvenBuyerPage is WithProvenBuyer for a page. It sends other visitors to the page that asks for a code.
+func (s *Service) WithProvenBuyerPage(next func(*server.Request, holdfast.Order) error) server.Handler {
+	return s.withBuyersLink(func(r *server.Request, link ticketLink) error {
+		if !s.mayChange(r, link) {
+			return r.SeeOther(link.verifyPath(0))
+		}
+		return next(r, link.order)
+	})
+}
+
+// linkedOrders lists the other orders of a purchase. The link to one order does not open them, because it may have been
+// forwarded for the sake of, say, a parking ticket.
+func linkedOrders(p *server.PageRequest, link ticketLink) (all []page.Link) {
+	for _, other := range link.order.Links {
+		var text string
+		switch code := other.Code.String(); {
+		case other.Relation == holdfast.PendingChange:
+			continue
+		case other.Relation == holdfast.Successor && len(other.Tickets) > 0:
+			text = p.Locale.Text("Your new tickets are in order {order}", "order", code)
+		case other.Relation == holdfast.Successor:
+			text = p.Locale.Text("Your add-ons are in order {order}", "order", code)
+		case other.Relation == holdfast.Origin && len(other.Tickets) > 0:
+			text = p.Locale.Text("This order replaces tickets of order {order}", "order", code)
+		default:
+			text = p.Locale.Text("Order {order} belongs to the same purchase", "order", code)
+		}
+		all = append(all, page.Link{Text: text})
+		if !link.ofStaff {
+			all[len(all)-1].URL = link.path("/linked/" + other.Order.String())
+		}
+	}
+	return all
+}
+
+func (s *Service) openLinkedOrder(r *server.Request, order holdfast.Order) error {
+	at := slices.IndexFunc(order.Links, func(link holdfast.OrderLink) bool {
+		return link.Relation != holdfast.PendingChange && link.Order.String() == r.PathValue("linked")
+	})
+	if at < 0 {
+		return apierror.NotFound("order")
+	}
+	link := order.Links[at]
+	other, err := s.cfg.Client.GetOrder(r.Context(), dateOf(r, link), link.Order)
+	if err != nil {
+		return err
+	}
+	return r.SeeOther(s.cfg.Secret.OrderPath(link.Event, other.ID, other.TicketVersion))
+}
+
+// dateOf returns the event of a linked order. All dates of a show are in one shard.
+func dateOf(r *server.Request, link holdfast.OrderLink) holdfast.EventRef {
+	return holdfast.EventRef{ID: link.Event, Shard: r.Event.Ref.Shard}
+}
+
+// CopyBuyer stores an order's buyer with the hold of its pending change. An edge frontend asks a settlement frontend.
+func (s *Service) CopyBuyer(r *server.Request, id holdfast.OrderID) error {
+	if s.cfg.Settlement != nil {
+		return s.Calls.Do(r.Context(), func(ctx context.Context) error {
+			return s.cfg.Settlement.CopyBuyer(ctx, checkout.TicketsRequest{Event: id.Event(), Order: id})
+		})
+	}
+	if s.cfg.Persons == nil {
+		return nil
+	}
+	ctx := r.Context()
+	order, err := s.cfg.Client.GetOrder(ctx, holdfast.EventRef{ID: id.Event()}, id)
+	pending := order.LinkTo(holdfast.PendingChange)
+	if err != nil || pending == nil {
+		return err
+	}
+	store := person.StoreOf(s.cfg.Client)
+	buyer, found, err := s.cfg.Persons.Lookup(ctx, store, order.Event, id.Hold())
+	if err != nil || !found {
+		return err
+	}
+	date := holdfast.EventRef{ID: pending.Event, Shard: order.Event.Shard}
+	h, err := s.cfg.Client.GetHold(ctx, date, pending.Order.Hold())
+	if err != nil {
+		return err
+	}
+	var ending []holdfast.Ticket
+	for _, number := range pending.Tickets {
+		ending = append(ending, order.Tickets[number-1])
+	}
+	blob, err := s.cfg.Persons.Encrypt(ctx, date.ID, h.ID, buyer.AfterChange(ending, h.Seats))
+	if err != nil {
+		return err
+	}
+	return store.PutPerson(ctx, date, h.ID, blob)
+}
+
+// copyBuyerForEdge answers CopyBuyer of an edge frontend, which learns nothing about the buyer.
+func (s *Service) copyBuyerForEdge(r *server.Request) error {
+	asked, err := checkout.ReadTicketsRequest(r.Request, s.cfg.Secret.SettlementKeys(), s.cfg.Now())
+	if err != nil {
+		return err
+	}
+	if s.cfg.Settlement != nil {
+		return checkout.ErrUnavailable
+	}
+	if err := s.CopyBuyer(r, asked.Order); err != nil {
+		return err
+	}
+	return r.JSON(http.StatusOK, checkout.ForwardedResponse{})
+}
+
+// changeLinkedAddresses stores a new address with the linked orders, to which the shard is about to give its hash.
+func (s *Service) changeLinkedAddresses(r *server.Request, order *holdfast.Order, address email.Address) error {
+	for _, link := range order.Links {
+		if link.Relation == holdfast.PendingChange {
+			continue
+		}
+		_, err := s.cfg.Persons.ChangeMail(r.Context(), s.cfg.Client, dateOf(r, link), link.Order, address)
+		if err != nil && !errors.Is(err, holdfast.ErrErased) {
+			return err
+		}
+	}
+	return nil
+}

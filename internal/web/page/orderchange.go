@@ -1,0 +1,51 @@
+package page
+
+import (
+	"io"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// ChangeView is the page on which a buyer chooses an exchange or add-ons: /o/ORDER/change.
+type ChangeView struct {
+	Frame
+	Event         EventHead // the chosen date, whose name is Date
+	Date          string
+	Action, Token string
+	Order         string   // the path of the order's page
+	Dates         []Option // empty if there is no choice
+	Tickets       []Option // those that can be exchanged
+	Targets       []Option // what they can be exchanged for
+	Extras        []Extra
+}
+
+// Option is one choice in a form. Note and Price may be zero.
+type Option struct {
+	Value, Text, Note string
+	Price             holdfast.Money
+}
+
+// ChangeReviewView shows a change before the buyer confirms it: /o/ORDER/change/HOLD.
+type ChangeReviewView struct {
+	Frame
+	Event   EventHead // of the new seats
+	Action  string
+	Seats   []Seat
+	Ending  []string // the labels of the tickets that end, which are for OldWhen
+	OldWhen string
+	// New and Old, which is negative, add up to DifferenceMinor. Amount is that without its sign.
+	New, Old, Amount holdfast.Money
+	DifferenceMinor  int64
+	IsRefundStuck    bool   // the difference cannot be sent at once
+	Problem          string // why a payment has failed, or why the change is refused
+	IsRefused        bool
+	RemainingMs      int64
+}
+
+// Change renders the choice of a change.
+func (p *Pages) Change(w io.Writer, v ChangeView) error { return p.write(w, "change", &v.Frame, v) }
+
+// ChangeReview renders the review of a change.
+func (p *Pages) ChangeReview(w io.Writer, v ChangeReviewView) error {
+	return p.write(w, "change-review", &v.Frame, v)
+}
