@@ -58,7 +58,7 @@ var (
 	changeRefundGranted  = booked(holdfast.LedgerRefund, holdfast.NotificationRefundGranted, itemized)
 	changeRefundPaid     = listed(holdfast.HistoryRefundPaid, holdfast.NotificationRefunded, mailsBuyer|itemized)
 	changeRefundUnneeded = unlisted(holdfast.NotificationRefunded, mailsBuyer|itemized) // no money is on its way
-	changeRefundFailed   = booked(holdfast.LedgerRefundFailed, holdfast.NotificationRefundFailed, itemized)
+	changeRefundFailed   = booked(holdfast.LedgerRefundFailed, holdfast.NotificationRefundFailed, mailsBuyer|itemized)
 	changeRefundRetried  = listed(holdfast.HistoryRefundRetried, holdfast.NotificationRefundRetried, itemized)
 	changeProviderRefund = booked(holdfast.LedgerProviderRefund, holdfast.NotificationRefunded, itemized)
 

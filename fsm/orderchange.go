@@ -505,6 +505,7 @@ func (m *Machine) completeChange(e *event, slot uint32, plan *changePlan, kind h
 	origin := *s.orders.At(plan.order)
 	old := s.detailsOf(&origin)
 	details := orderDetails{Quote: plan.quote, MailHash: old.MailHash, Traits: old.Traits}
+	details.TicketVersion = old.TicketVersion // whoever has lost the purchase to a new address does not get it back
 	if plan.byStaff {
 		details.Cashier = e.cashierNumber(m.author)
 	}

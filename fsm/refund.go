@@ -85,6 +85,8 @@ func (m *Machine) checkRefund(c *command.Refund) (plan refundPlan, _ holdfast.Ou
 	case c.IsManual() && amount == 0 && selected&s.openTickets(o) == 0 &&
 		slices.ContainsFunc(s.refundViews(o, &details), func(r holdfast.Refund) bool { return r.State.CanBePaidOut() }):
 		return plan, holdfast.RefundOwed
+	case o.State == holdfast.OrderExchanged && amount == 0 && len(c.Seats) == 0: // staff mean the tickets of another order
+		return plan, holdfast.TicketNotValid
 	}
 
 	plan = s.planRefund(s.holds.At(slot).Order, selected, amount, c.Reason == holdfast.RefundBuyer && e.paymentRules.KeepFees)

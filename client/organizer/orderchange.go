@@ -37,7 +37,7 @@ type ChangeRequest struct {
 	By    string `json:"by,omitempty" help:"how you have taken the difference, or paid it out: cash, card or transfer"`
 	Waive bool   `json:"waive,omitempty" help:"charge and refund nothing"`
 	// The change is refused with holdfast.AmountMismatch if the difference is another now.
-	DifferenceMinor *int64 `json:"difference_minor,omitempty" help:"refuse it unless this is the difference, as in a preview"`
+	DifferenceMinor *int64 `json:"difference_minor,omitempty" help:"refuse it unless this is the difference; negative for a refund"`
 }
 
 // ChangePreview is what a change would do.

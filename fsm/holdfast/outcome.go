@@ -668,7 +668,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"the order is refunded already, and its money is still owed; nothing was recorded: pay out that refund instead"},
 	RefundUnknown: {"refund_unknown", "the order has no such refund, or it is settled already; nothing was recorded"},
 	PaymentFixed: {"payment_fixed",
-		"only a payment that staff have taken can be corrected, and only once; nothing was changed: look at the order's payments"},
+		"staff have not recorded this payment, it is corrected already, or it cannot be taken back because money has left the order since; nothing was changed"},
 	AccountDisconnected: {"account_disconnected",
 		"the event's payment account is not connected; nothing was sent: connect it again, or pay the refund out yourself"},
 	ReturnUnsellable: {

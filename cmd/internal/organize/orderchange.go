@@ -20,7 +20,7 @@ func orderResend(a *cli.App) *command {
 	mail := c.Flags().Bool("mail", false, "replace the mail address by the one on standard input")
 	c.run = func() (err error) {
 		if *mail {
-			err = changeBuyer(c, *in, true, false)
+			err = changeBuyer(c, *in, true, false, "")
 		} else {
 			err = c.callAndPrint()
 		}
@@ -34,24 +34,27 @@ func orderResend(a *cli.App) *command {
 
 func orderChange(a *cli.App) *command {
 	c, in := fromRow(a, organizer.Reseat)
-	c.Use += " --mail | --name | --seat OLD --to NEW"
-	c.Short = "Correct the address or the name of an order, or move it to other seats"
+	c.Use += " --mail | --name | --billing FILE | --seat OLD --to NEW"
+	c.Short = "Correct the address, the name or the invoice of an order, or move it to other seats"
 	c.Long = `Correct the buyer, or move tickets to free seats. The buyer gets a mail with the tickets.
 
 Address and name are read from standard input, one on each line, the address first. A move changes all of its seats or
-none. Tickets keep their prices, also in another tier. For general admission, name only the section.`
+none. Tickets keep their prices, also in another tier. For general admission, name only the section.
+
+--billing issues or corrects the invoice. It names a file like that of "order sell".`
 	c.Example = indent(`echo Anna Müller | holdfast order change hamlet K7M3QXA --name
 holdfast order change hamlet K7M3QXA --seat 105/A/2 --to 105/C/7`)
 	mail := c.Flags().Bool("mail", false, "replace the mail address")
 	name := c.Flags().Bool("name", false, "replace the name")
+	billing := c.Flags().String("billing", "", "file with the addressee of the invoice")
 	c.run = func() error {
 		moved := len(in.From) + len(in.Tickets)
-		changesBuyer := *mail || *name
+		changesBuyer := *mail || *name || *billing != ""
 		switch {
 		case moved != len(in.To) || changesBuyer == (moved > 0):
-			return c.usage("give either --mail and/or --name, or one --to for each --seat")
+			return c.usage("give either any of --mail, --name and --billing, or one --to for each --seat")
 		case changesBuyer:
-			return changeBuyer(c, in.OrderAction, *mail, *name)
+			return changeBuyer(c, in.OrderAction, *mail, *name, *billing)
 		}
 		return c.callAndPrint()
 	}
@@ -59,7 +62,7 @@ holdfast order change hamlet K7M3QXA --seat 105/A/2 --to 105/C/7`)
 }
 
 // changeBuyer replaces the address, the name or both, each by a line of standard input.
-func changeBuyer(c *command, order organizer.OrderAction, mail, name bool) (err error) {
+func changeBuyer(c *command, order organizer.OrderAction, mail, name bool, billingFile string) (err error) {
 	lines := bufio.NewScanner(c.InOrStdin())
 	read := func(flag string) (string, error) {
 		if !lines.Scan() || strings.TrimSpace(lines.Text()) == "" {
@@ -68,7 +71,8 @@ func changeBuyer(c *command, order organizer.OrderAction, mail, name bool) (err 
 		return lines.Text(), nil
 	}
 	change := organizer.BuyerChange{OrderAction: order}
-	if mail {
+	change.Billing, err = readBilling(c, billingFile)
+	if mail && err == nil {
 		change.Mail, err = read("mail")
 	}
 	if name && err == nil {

@@ -105,6 +105,10 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 		subject:  locale.Message("Your refund for {title}"),
 		linkText: locale.Message("View my order"),
 	},
+	holdfast.NotificationRefundFailed: {
+		subject:  locale.Message("Your refund for {title} could not be sent"),
+		linkText: locale.Message("View my order"),
+	},
 	holdfast.NotificationUnpaid: {
 		subject:  locale.Message("Your payment for {title} failed"),
 		linkText: locale.Message("Pay again"),
@@ -233,7 +237,7 @@ func compose(
 		return message, true, err
 	}
 	texts, ok := messageTexts[reason]
-	if !ok {
+	if !ok || data.isOutdated(reason) {
 		return Message{}, false, nil
 	}
 	v := newMessageView(data, name, tr)
@@ -257,6 +261,19 @@ func compose(
 	}
 	message, err = finish(v, data, reason, texts.subject)
 	return message, true, err
+}
+
+// isOutdated reports whether the order has changed again, so that the subject of an email would be untrue.
+func (data *messageData) isOutdated(reason holdfast.NotificationReason) bool {
+	switch reason {
+	case holdfast.NotificationInvoicePaid:
+		return data.InvoiceOpen
+	case holdfast.NotificationInvoicePartPaid:
+		return data.Balance.PaidMinor == 0
+	case holdfast.NotificationRefundFailed:
+		return !slices.ContainsFunc(data.refundsOfMessage(), func(r holdfast.Refund) bool { return r.State == holdfast.RefundHasFailed })
+	}
+	return false
 }
 
 func newMessageView(data *messageData, name string, tr *locale.Locale) messageView {
@@ -434,6 +451,8 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 			"You receive this email because this address was on the waitlist. If you do not buy, we delete it.")
 	case holdfast.NotificationBanned:
 		v.addRefundNotes(data, data.Refunds)
+	case holdfast.NotificationRefundFailed:
+		v.addRefundNotes(data, data.refundsOfMessage())
 	case holdfast.NotificationExchanged:
 		v.addExchange(data)
 	case holdfast.NotificationInvoicePaid, holdfast.NotificationInvoicePartPaid:

@@ -148,6 +148,11 @@ var reasonsWithInvoice = []holdfast.NotificationReason{
 	holdfast.NotificationInvoicePaid, holdfast.NotificationInvoicePartPaid, holdfast.NotificationExchanged,
 }
 
+// reasonsAfterCancellation are the emails that the buyers of a cancelled event still get.
+var reasonsAfterCancellation = []holdfast.NotificationReason{
+	holdfast.NotificationEventCancelled, holdfast.NotificationRefunded, holdfast.NotificationRefundFailed,
+}
+
 // attachTickets adds a holder's valid tickets to a message, if there are any.
 func (r *Receipts) attachTickets(ctx context.Context, message *Message, event holdfast.EventRef, data *messageData,
 	holder ticket.Holder, l *locale.Locale) error {
@@ -192,9 +197,7 @@ func (r *Receipts) readMessageData(ctx context.Context, notification ordersummar
 		return r.readBallotResult(ctx, notification)
 	}
 	data, err := r.cfg.Orders.Summary(ctx, notification.Event, notification.Order)
-	if err != nil ||
-		data.EventCancelled() && notification.Reason != holdfast.NotificationEventCancelled &&
-			notification.Reason != holdfast.NotificationRefunded {
+	if err != nil || data.EventCancelled() && !slices.Contains(reasonsAfterCancellation, notification.Reason) {
 		return nil, err
 	}
 	return &messageData{Summary: data, link: r.cfg.OrderLink(data.Event, notification.Order, data.TicketVersion),

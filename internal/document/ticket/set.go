@@ -73,7 +73,7 @@ var reasons = map[holdfast.TicketStatus]string{
 	holdfast.TicketRefunded:       locale.Message("refunded"),
 	holdfast.TicketEventCancelled: locale.Message("cancelled"),
 	holdfast.TicketReturned:       locale.Message("returned for resale"),
-	holdfast.TicketExchanged:      locale.Message("moved to another date"),
+	holdfast.TicketExchanged:      locale.Message("exchanged"),
 }
 
 // For returns the tickets of an order that a holder may see, also those that are no longer valid. The buyer gets no code

@@ -234,7 +234,7 @@ func TestAFailedRefundShowsOnTheMovedOrder(t *testing.T) {
 	answer(holdfast.EffectFailed)
 	cashier := s.as(holdfast.RoleBoxOffice)
 	cashier.get(moved).want(200, "The refund of €25.00 failed").lacks("Try the refund again")
-	cashier.get(payer).want(200, ">Exchanged<").lacks("failed")
+	cashier.get(payer).want(200, ">Exchanged<", `</a> <span class="pill bad">Refund failed`) // the event's alert leads here
 	cashier.post(moved+"/pay-out", "refund", "1", "by", "cash").want(200, "the buyer has the money", ">Refunded<")
 	owner.post(moved+"/pay-out", "refund", "1", "by", "cash").want(200, "nothing was recorded")
 }
@@ -250,4 +250,15 @@ func TestDatesBeyondTheQuotaAreNotAddedInPart(t *testing.T) {
 		t.Errorf("the show has the dates %v", dates)
 	}
 	owner.post(gala+"/edit/copy", "weeks", "2").want(200, "Dates added: 2")
+}
+
+func TestSupportExchangesButSellsNothing(t *testing.T) {
+	t.Parallel()
+	b := newFestival(t)
+	change := dunes + "/orders/" + b.sellAtFestival("Sunday ticket").ID.String() + "/change"
+	support := b.as(holdfast.RoleSupport)
+	upgrade := []string{"ticket", "1", "standing", "Festival pass"}
+	difference := support.post(change, upgrade...).find(`name="difference" value="(\d+)"`)
+	support.post(change, append(upgrade, "difference", difference, "by", "cash")...).want(200, "take money or sell add-ons")
+	support.post(change, append(upgrade, "difference", difference, "by", "waive")...).want(200, "The order was changed")
 }

@@ -86,7 +86,9 @@ func (d *Dashboard) orderPage(req *request) error {
 	if err != nil {
 		return err
 	}
-	page.Linked = req.linksOf(page.orderView)
+	if page.Linked, err = req.linksOf(page.orderView); err != nil {
+		return err
+	}
 	page.History = history.Items
 	slices.Reverse(page.History)
 	return req.render("order", page)
@@ -137,10 +139,10 @@ func eraseBuyer(req *request, id holdfast.OrderID) (string, error) {
 }
 
 // linkView describes a linked order.
-type linkView struct{ Text, Path, Code, When string }
+type linkView struct{ Text, Path, Code, When, Status, Tone string }
 
 // linksOf describes the orders that are linked to one. It needs req.Dates.
-func (req *request) linksOf(o orderView) (all []linkView) {
+func (req *request) linksOf(o orderView) (all []linkView, _ error) {
 	for _, link := range o.Links {
 		v := linkView{Text: "Also of this purchase:", Code: link.Code.String()}
 		switch {
@@ -156,14 +158,22 @@ func (req *request) linksOf(o orderView) (all []linkView) {
 			v.Text = "These add-ons belong to"
 		}
 		for _, date := range req.Dates {
-			if date.Event.ID == link.Event {
-				v.Path = date.Base() + "/orders/" + link.Order.String()
-				v.When = eventinfo.When(&date.Event.Spec, locale.English)
+			if date.Event.ID != link.Event {
+				continue
 			}
+			other, err := organizer.GetOrder.Call(req.Context(), req.caller(),
+				organizer.OrderRef{Event: date.Event.Name, Order: link.Order.String()})
+			if err != nil {
+				return nil, err
+			}
+			v.Path = date.Base() + "/orders/" + other.Order
+			v.When = eventinfo.When(&date.Event.Spec, locale.English)
+			v.Status = req.StateText(other.Status)
+			v.Tone = orderTones[other.Status]
 		}
 		all = append(all, v)
 	}
-	return all
+	return all, nil
 }
 
 // SoldBy returns the name of the order's kind of sale, as corrected.

@@ -52,7 +52,7 @@ var VerdictTexts = map[holdfast.Verdict]VerdictText{
 	holdfast.ScanWrongDay:    {"Not for today", "Look at the days on the ticket."},
 	holdfast.ScanWrongDoor:   {"Not for this door", "This door takes other tickets or vouchers."},
 	holdfast.ScanUnknownDoor: {"Choose your entrance", "The event has no entrance of this name. Load the scanner again, and choose one."},
-	holdfast.ScanExchanged:   {"Moved to another date", "The guest has new tickets for that date, by mail."},
+	holdfast.ScanExchanged:   {"Exchanged", "The guest has got a new ticket by email. It may be for another date."},
 	holdfast.ScanInvalid:     {"Not a valid code", "It is not a ticket from this shop."},
 }
 

@@ -107,6 +107,9 @@ func (c *Call) completeChange(change *orderChange, in *organizer.ChangeRequest) 
 	} else if !in.Waive {
 		cmd.DifferenceMinor, err = c.differenceOf(h.ID)
 	}
+	if err == nil && (cmd.DifferenceMinor > 0 || len(in.Extras) > 0) && !c.May(organizer.SeatManagers) {
+		err = errOnlyCashiersSell
+	}
 	if buyer := o.Person.AfterChange(change.tickets, h.Seats); err == nil && buyer != (person.Person{}) {
 		err = c.storeBuyer(h.ID, buyer)
 	}
@@ -122,6 +125,9 @@ func (c *Call) completeChange(change *orderChange, in *organizer.ChangeRequest) 
 	}
 	return h.ID.Order(), nil
 }
+
+var errOnlyCashiersSell = &holdfast.Error{Kind: holdfast.Denied,
+	Message: "only the box office and owners take money or sell add-ons; nothing was changed"}
 
 func (c *Call) differenceOf(hold holdfast.HoldID) (int64, error) {
 	h, err := c.DataClient.GetHold(c, c.Event.EventRef, hold)
@@ -139,16 +145,16 @@ func explainChange(err error) error {
 	}
 	switch refusal.Outcome {
 	case holdfast.OrderNotPaid:
-		refusal.Reason = "tickets can be exchanged only when their order is paid; nothing was changed"
+		refusal.Reason = "tickets can be exchanged only when their order is paid"
 	case holdfast.TicketUsed:
-		refusal.Reason = "a ticket that has entered cannot be exchanged; nothing was changed"
+		refusal.Reason = "a ticket that has entered cannot be exchanged"
 	case holdfast.SoldOut:
-		refusal.Reason = "that section, or one of its days, has no places left; nothing was changed"
+		refusal.Reason = "that section, or one of its days, has no places left"
 	case holdfast.AmountMismatch:
-		refusal.Reason = "the difference has changed since the review: look at it again; nothing was changed"
+		refusal.Reason = "the difference has changed since the review, or a refund lacks its minus sign: look at it again"
 	case holdfast.PaymentRequired:
 		refusal.Field = "by"
-		refusal.Reason = "the buyer owes a difference: take it in cash or by card, or waive it; nothing was changed"
+		refusal.Reason = "the buyer owes a difference: take it in cash or by card, or waive it"
 	}
 	return err
 }

@@ -21,7 +21,7 @@ func init() {
 		if err != nil {
 			return err
 		}
-		err = explainUsed(c.send(refund))
+		err = explainExchanged(explainUsed(c.send(refund)))
 		if refund.ExpectedMinor != 0 {
 			return explainUnexpected(err, "the order has changed since the preview: look at it again")
 		}
@@ -33,6 +33,14 @@ func init() {
 func explainUnexpected(err error, reason string) error {
 	if refusal, ok := errors.AsType[*holdfast.Refusal](err); ok && refusal.Outcome == holdfast.AmountMismatch {
 		refusal.Reason = reason
+	}
+	return err
+}
+
+// explainExchanged sends staff on from an order whose tickets were exchanged.
+func explainExchanged(err error) error {
+	if refusal, ok := errors.AsType[*holdfast.Refusal](err); ok && refusal.Outcome == holdfast.TicketNotValid {
+		refusal.Reason = "the tickets of this order were exchanged: refund its linked order"
 	}
 	return err
 }
@@ -112,7 +120,7 @@ func previewRefund(c *Call, in *organizer.RefundRequest) (out organizer.RefundPr
 	if err != nil {
 		return out, err
 	} else if p.Refused > holdfast.OK {
-		return out, &holdfast.Refusal{Op: "refund", Outcome: p.Refused}
+		return out, explainExchanged(&holdfast.Refusal{Op: "refund", Outcome: p.Refused})
 	}
 	out = organizer.RefundPreview{Amount: holdfast.Money{AmountMinor: p.Entry.AmountMinor, Currency: p.Currency},
 		KeptMinor: p.KeptMinor, Tickets: []string{}, Parts: []organizer.RefundPart{}, Payouts: payouts(p.Payouts)}

@@ -167,6 +167,8 @@ func (s *changeScene) refuseSeats() {
 	s.do(ok, 1, &command.Block{Seats: []holdfast.SeatIndex{84}})
 	s.hold(holdfast.SeatRestricted, 1, order, stalls(4), 1)
 
+	aisle := s.do(ok, 2, &command.Hold{Buyer: people[1], Selections: stalls(0)})
+	s.do(holdfast.SeatOrphaned, 2, &command.Swap{Buyer: people[1], Hold: aisle, Selections: stalls(1)})
 	s.upgradeOnAFullDay()
 }
 

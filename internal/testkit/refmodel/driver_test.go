@@ -156,8 +156,9 @@ func (d *driver) apply(t *dice, stepMicros uint32, count int, draw func() comman
 	d.model.beginEntry(d.model.index+uint64(between(t, "index", 1, 2)), stepMicros, wallMs)
 	var cmds []command.Command
 	var want []command.Result
-	// A pass over an event's orders, or a ballot's step, runs when the entry ends, which is after each command for the machine d.singly.
-	for len(cmds) < count && (len(cmds) == 0 || !d.model.sweepIsDue() && !d.hasReloaded()) {
+	// A pass over an event's orders, a ballot's step and the deletion of visitors run when the entry ends,
+	// which is after each command for the machine d.singly.
+	for len(cmds) < count && (len(cmds) == 0 || !d.model.sweepIsDue() && !d.model.deletionIsDue() && !d.hasReloaded()) {
 		c := draw()
 		if c == nil {
 			break

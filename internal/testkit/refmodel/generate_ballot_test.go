@@ -384,3 +384,24 @@ func (d *driver) enterEveryone(t *dice, wish holdfast.BallotWish) {
 			Entry: holdfast.NewBallotEntryID(1, time.UnixMilli(transcriptStart), [6]byte{byte(i)})})
 	}
 }
+
+// directedFullBallot has one entrant more than a ballot takes.
+func directedFullBallot(t *dice, reached reachedPairs) {
+	const entriesMax = 3
+	d := newDriver(t, fsm.Config{TablesMax: entriesMax}, reached)
+	in := func(ms int64) eventspec.LocalTime { return eventspec.LocalTime{UnixMs: transcriptStart + ms} }
+	d.expect(t, holdfast.OK, 1, &command.PutEvent{Spec: eventspec.Spec{Name: "gala", Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "std"}},
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 3}},
+		Phases: []eventspec.Phase{{Name: "ballot", Opens: in(-1000), Ballot: eventspec.BallotRules{Closes: in(1000)}},
+			{Name: "late", Opens: in(3000)}}}})
+	for i := range byte(entriesMax + 1) {
+		want := holdfast.OK
+		if i == entriesMax {
+			want = holdfast.BallotFull
+		}
+		d.expect(t, want, 1, &command.EnterBallot{Buyer: holdfast.BuyerID{1, i}, Person: []byte("address"),
+			Wish:  holdfast.BallotWish{Count: 1},
+			Entry: holdfast.NewBallotEntryID(1, time.UnixMilli(transcriptStart), [6]byte{1, i})})
+	}
+}

@@ -346,6 +346,32 @@ func (s *fullScan) compareAttention() {
 		if hasFailed && a.StuckRefunds == 0 {
 			s.t.Fatalf("%s has a failed refund, but needs only this attention: %+v", e.Name, a)
 		}
+		s.compareOverdueInvoices(&e)
+	}
+}
+
+// compareOverdueInvoices looks at the moments around each due date. An offloaded event knows only whether any is overdue.
+func (s *fullScan) compareOverdueInvoices(e *scannedEvent) {
+	var due []int64
+	for r := range e.view.Receipts(e.ID, 0, math.MaxInt64, func() {}) {
+		if r.DueMinor > 0 {
+			due = append(due, r.Due.UnixMilli())
+		}
+	}
+	for _, dueMs := range due {
+		for _, nowMs := range []int64{dueMs, dueMs + 1} {
+			want := len(filter(due, func(ms int64) bool { return ms < nowMs }))
+			if e.Offloaded && want > 0 {
+				want = len(due)
+			}
+			got := 0
+			for _, a := range ask(s.t.T, s.machine, 0, query.Attention, query.AttentionRequest{NowMs: nowMs})[0].Answer {
+				if a.ID == e.ID {
+					got = a.OverdueInvoices
+				}
+			}
+			s.same("the overdue invoices of "+e.Name, got, want)
+		}
 	}
 }
 

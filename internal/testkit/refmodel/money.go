@@ -259,7 +259,7 @@ func (m *model) giveUp(x *modelEffect) {
 	if isRefund(x) && !x.dead {
 		for _, r := range filter(x.refunds(), func(r *modelRefund) bool { return r.order != nil }) {
 			m.book(r.order.order, holdfast.LedgerRefundFailed, r.AmountMinor)
-			m.tellOfRefund(r, holdfast.NotificationRefundFailed, false)
+			m.tellOfRefund(r, holdfast.NotificationRefundFailed, true)
 		}
 	}
 	m.deadLetter(x)

@@ -304,7 +304,8 @@ func (m *model) completeChange(h *modelHold, price changePrice, kind holdfast.Sa
 	h.change = nil
 	old.pending = nil
 	funds := firstOf(from.funds(), price.moves)
-	o := &modelOrder{kind: kind, mail: old.mail, traits: old.traits, linked: append(slices.Clone(old.linked), from), origin: c}
+	o := &modelOrder{kind: kind, mail: old.mail, traits: old.traits, linked: append(slices.Clone(old.linked), from), origin: c,
+		corrections: old.corrections}
 	if len(c.tickets) > 0 {
 		m.exchangeTickets(c, price)
 		if price.difference() <= 0 {

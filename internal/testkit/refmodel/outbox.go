@@ -303,13 +303,33 @@ func (m *model) deleteOldRecords(e *modelEvent) {
 	})
 	if q := e.queue; q != nil && m.deletesVisitors(e) {
 		for buyer, v := range q.visitors {
-			if v.state != holdfast.EntryAdmitted && len(e.holdsOf[buyer]) == 0 && e.waitlistRank(buyer) < 0 &&
-				e.coolDownUntil[buyer] <= m.clock {
+			if m.isDone(e, buyer, v) {
 				delete(q.visitors, buyer)
 				q.deleted++
 			}
 		}
 	}
+}
+
+// isDone reports whether nothing keeps a visitor's entry.
+func (m *model) isDone(e *modelEvent, buyer holdfast.BuyerID, v *modelVisitor) bool {
+	return v.state != holdfast.EntryAdmitted && len(e.holdsOf[buyer]) == 0 && e.waitlistRank(buyer) < 0 &&
+		e.coolDownUntil[buyer] <= m.clock
+}
+
+// deletionIsDue reports whether the end of the entry will delete a visitor.
+func (m *model) deletionIsDue() bool {
+	for _, e := range m.arrived {
+		if e.queue == nil || !m.deletesVisitors(e) {
+			continue
+		}
+		for buyer, v := range e.queue.visitors {
+			if m.isDone(e, buyer, v) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // deletesVisitors reports whether the sale of an event with a queue has been closed for a day, and is closed for good on

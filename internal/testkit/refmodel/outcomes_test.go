@@ -60,7 +60,7 @@ var possibleOutcomes = map[string]string{
 	"subscribe":         "event_moved",
 	"set_restore_epoch": "event_moved restore_epoch_stale",
 
-	"refund": ofEvent + `amount_mismatch order_unknown order_not_paid order_disputed seat_not_in_order refund_owed refund_too_large
+	"refund": ofEvent + `amount_mismatch order_unknown order_not_paid order_disputed seat_not_in_order refund_owed ticket_not_valid refund_too_large
 		ledger_full ticket_used`,
 	"return_order": ofEvent + "order_unknown order_disputed return_not_allowed",
 	"reseat_order": ofEvent + "event_closed selection_invalid order_unknown seat_not_in_order seat_taken hall_sealed reseat_changes_days",

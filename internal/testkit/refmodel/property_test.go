@@ -33,6 +33,7 @@ func TestMachineAgainstTheModel(t *testing.T) {
 	t.Run("directed ballot", func(t *testing.T) { directedBallot(newDice(t, 0), reached) })
 	t.Run("directed ballot move", func(t *testing.T) { directedBallotMove(newDice(t, 0), reached) })
 	t.Run("directed ballot for wheelchairs", func(t *testing.T) { directedBallotForWheelchairs(newDice(t, 0), reached) })
+	t.Run("directed full ballot", func(t *testing.T) { directedFullBallot(newDice(t, 0), reached) })
 	t.Run("directed limits per person", func(t *testing.T) { directedLimits(newDice(t, 0), reached) })
 	t.Run("directed networks", func(t *testing.T) { directedNetworks(newDice(t, 0), reached) })
 	t.Run("directed ballot with a tout", func(t *testing.T) { directedBallotWithTout(newDice(t, 0), reached) })
@@ -101,7 +102,7 @@ func playSeeds[Result any](t *testing.T, runs int, run func(*dice) Result) (resu
 }
 
 // rareSeeds reach the outcomes that the first runs miss. With -v the test names them.
-var rareSeeds = []int{41, 43, 50, 53, 60, 77, 98, 122}
+var rareSeeds = []int{31, 33, 36, 38, 122}
 
 var keepGoing = flag.Bool("keep-going", false, "go on with the next seed after a random run has failed")
 

@@ -38,6 +38,8 @@ func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
 		return slices.Contains(o.openTickets(), t)
 	}) && slices.ContainsFunc(o.refunds, func(r *modelRefund) bool { return r.view().State.CanBePaidOut() }):
 		return holdfast.RefundOwed
+	case o.state == holdfast.OrderExchanged && amount == 0 && len(c.Seats) == 0:
+		return holdfast.TicketNotValid
 	case slices.ContainsFunc(tickets, (*modelTicket).isUsed) && !c.EvenIfUsed:
 		return holdfast.TicketUsed
 	}

@@ -141,7 +141,7 @@ func (s *Service) withChangePage(next func(*server.Request, change) error) func(
 			r.SetErrorNotice(err)
 			return r.SeeOther(clustersecret.OrderPagePath(order.ID, c.token))
 		case c.Change == nil:
-			return r.SeeOther(s.cfg.Secret.OrderPath(r.Event.Ref.ID, c.ID.Order(), 0))
+			return r.SeeOther(clustersecret.OrderPagePath(c.ID.Order(), s.newToken(c)))
 		}
 		return next(r, c)
 	}
@@ -154,7 +154,7 @@ func (s *Service) changeReviewPage(r *server.Request, c change) error {
 		status, _ = s.changeStatus(r, c) // the page's script asks again
 	}
 	if status.State == "sold" {
-		return r.SeeOther(s.cfg.Secret.OrderPath(r.Event.Ref.ID, c.ID.Order(), 0))
+		return r.SeeOther(clustersecret.OrderPagePath(c.ID.Order(), s.newToken(c)))
 	}
 	if payments := s.cfg.Accounts.For(r.Event); c.State != holdfast.HoldHeld && status.State != "failed" && payments != nil {
 		return s.writeChangePayment(r.NewPage(), c, payments, status.Message)

@@ -58,6 +58,11 @@ type change struct {
 	token string // of the order's link
 }
 
+// newToken returns the token of the order that the change makes, which has the ticket version of the old one.
+func (s *Service) newToken(c change) string {
+	return s.cfg.Secret.OrderToken(c.ID.Event(), c.ID.Order(), c.order.TicketVersion)
+}
+
 func (c change) path() string { return orders.ChangePath(c.order.ID, "/"+c.ID.String(), c.token) }
 
 func (s *Service) postChange(r *server.Request, order holdfast.Order) error {
@@ -218,7 +223,7 @@ func (s *Service) postChangeCheckout(r *server.Request, c change) error {
 	if err != nil {
 		return err
 	}
-	return r.JSON(http.StatusOK, s.newCheckoutResponse(r.Event, p, s.cfg.Secret.OrderToken(r.Event.Ref.ID, c.ID.Order(), 0)))
+	return r.JSON(http.StatusOK, s.newCheckoutResponse(r.Event, p, s.newToken(c)))
 }
 
 // changeStatus checks the payment of a change, which completes it if the buyer has paid.
@@ -232,8 +237,7 @@ func (s *Service) changeStatus(r *server.Request, c change) (PaymentStatusRespon
 		}
 		s.paymentChecked(c.ID, status)
 	}
-	token := s.cfg.Secret.OrderToken(r.Event.Ref.ID, c.ID.Order(), 0)
-	return s.newPaymentStatusResponse(r, c.ID.Order(), token, status, expires), nil
+	return s.newPaymentStatusResponse(r, c.ID.Order(), s.newToken(c), status, expires), nil
 }
 
 func (s *Service) getChangeStatus(r *server.Request, c change) error {

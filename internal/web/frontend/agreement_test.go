@@ -61,8 +61,8 @@ var historySteps = []historyStep{
 	{"staff sell an add-on", (*history).sellAddOn, "paid", "add_ons_bought paid"},
 	{"the buyer exchanges", (*history).exchangeOnline, "exchanged refunded", "exchanged" + refundHooks},
 	{"the buyer adds an add-on", (*history).buyAddOn, "paid", "add_ons_bought paid"},
-	{"the bank returns refunds", (*history).bounce, "", "refund_failed"},
-	{"disconnect, refund, reconnect", (*history).refundWithoutAccount, "refunded", refundHooks + " refund_retried"},
+	{"the bank returns refunds", (*history).bounce, "refund_failed", "refund_failed"},
+	{"disconnect, refund, reconnect", (*history).refundWithoutAccount, "refunded refund_failed", refundHooks + " refund_retried"},
 	{"dispute", (*history).dispute, "disputed dispute_won dispute_lost refunded",
 		"disputed dispute_won dispute_lost" + refundHooks},
 	{"cancel the date", (*history).cancelDate, "event_cancelled refunded cancelled", "? event_cancelled cancelled" + refundHooks},
@@ -334,7 +334,8 @@ func (h *history) compareMessages(step historyStep) {
 		}
 		text := email.Message.Text
 		at := slices.IndexFunc(o.Refunds, func(r holdfast.Refund) bool { return r.Number == email.Refund })
-		if at >= 0 && !strings.Contains(text, sentenceOf(o.Refunds[at].State, o.Refunds[at].Method, o.Refunds[at].AmountMinor)) {
+		isOvertaken := email.Reason == holdfast.NotificationRefundFailed && at >= 0 && o.Refunds[at].State != holdfast.RefundHasFailed
+		if at >= 0 && !isOvertaken && !strings.Contains(text, sentenceOf(o.Refunds[at].State, o.Refunds[at].Method, o.Refunds[at].AmountMinor)) {
 			t.Errorf("%s: the email about %+v says:\n%s", step.name, o.Refunds[at], text)
 		}
 		claimsMoney := strings.Contains(text, "We have refunded") || strings.Contains(text, "We are refunding")

@@ -3,9 +3,11 @@ package frontend
 import (
 	"errors"
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
@@ -83,7 +85,8 @@ func TestGoodwillAndItsFailureShowOnAnExchangedOrder(t *testing.T) {
 	s.dashboard(second).wantText("Refund granted: <b>€10.00")
 
 	s.atBank(first, sandbox.ActFailRefunds)
-	s.settle()
+	emails, _ := s.settle()
+	wantEmail(t, emails, holdfast.NotificationRefundFailed, "Your refund of €10.00 could not be sent")
 	if o := s.show(second); o.Status != "refund_failed" || o.RefundedMinor != 0 || o.RefundFailedMinor != 10_00 {
 		t.Errorf("after the failure, the order is %+v", o.OrderBasics)
 	}
@@ -261,4 +264,57 @@ func TestAnExchangedTicketEarnsOnTheNightThatItIsUsed(t *testing.T) {
 	}
 	s.owner.get(s.testFrontend, "/dashboard/events/second/reports/statement").want(200).
 		wantText("Comp", "Net box office<td>€25.21", "€2.94", "€5.35").wantNoText("Tickets given in exchange")
+}
+
+// A new address takes a purchase from the browser that has bought it. A later exchange must not give it back.
+func TestAnExchangeKeepsWhoHasThePurchase(t *testing.T) {
+	t.Parallel()
+	s := newFullShop(t, twoDatesFile+withoutFees)
+	b := newBrowser(t)
+	first := s.buy(b, 1, "ann@example.org")
+	staffCall(s, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: s.action(first), Mail: "bob@example.org"})
+	second := staffCall(s, organizer.ChangeDate, organizer.DateChange{OrderAction: s.action(first), Date: "second"}).Order
+	if a := b.api(s.testFrontend, "GET", "/api/v1/orders/"+second, nil); a.status == 200 {
+		t.Errorf("the former buyer opens the new order: %s", a.body)
+	}
+
+	// The new one proves their address, upgrades, and gets from each order to the other.
+	bob := newBrowser(t)
+	verify := strings.Replace(s.link(second), "?", "/verify?", 1)
+	s.settle()
+	bob.form(s.testFrontend, verify, verify, url.Values{"mail": {"bob@example.org"}}).want(200)
+	emails, _ := s.settle()
+	code := regexp.MustCompile(`Your code is (\S+)`).FindStringSubmatch(emails[0].Message.Text)[1]
+	bob.form(s.testFrontend, verify, verify, url.Values{"action": {"code"}, "code": {code}}).wantRedirect(s.link(second))
+	page := strings.Replace(s.link(second), "?", "/change?", 1)
+	review := bob.form(s.testFrontend, page, page, url.Values{"ticket": {"1"}, "target": {"section:Good"}}).header.Get("Location")
+	bob.form(s.testFrontend, review, review, url.Values{"difference": {"0"}})
+	bob.get(s.testFrontend, bob.get(s.testFrontend, review).header.Get("Location")).want(200).wantText("Your tickets")
+	for _, link := range s.show(second).Links {
+		to := strings.Replace(s.link(second), "?", "/linked/"+link.Order+"?", 1)
+		bob.get(s.testFrontend, to).wantRedirect(s.link(link.Order))
+	}
+}
+
+func TestACorrectionLeavesAnotherBuyerOfALinkedOrderAlone(t *testing.T) {
+	t.Parallel()
+	s := newFullShop(t, twoDatesFile+withoutFees)
+	first, second := exchangedOrder(s, newBrowser(t))
+	// As after a buyer's own correction that was interrupted.
+	_, err := s.vault.ChangeMail(t.Context(), s.g.client, s.dates[0], mustOrder(t, first), email.MustParse("bob@example.org"))
+	must(t, err)
+	staffCall(s, organizer.ChangeBuyer, organizer.BuyerChange{OrderAction: s.action(second), Name: "Anne"})
+	if o := s.show(first); o.Name != "Ann" || o.Mail != "bob@example.org" {
+		t.Errorf("the first order is of %s, %s", o.Name, o.Mail)
+	}
+}
+
+func TestAnExchangedOrderIsNotRefundedInSilence(t *testing.T) {
+	t.Parallel()
+	s := newFullShop(t, twoDatesFile+withoutFees)
+	first, _ := exchangedOrder(s, newBrowser(t))
+	_, err := organizer.Refund.Call(t.Context(), s.staff, organizer.RefundRequest{OrderAction: s.action(first), All: true})
+	if !errors.Is(err, holdfast.TicketNotValid) || !strings.Contains(err.Error(), "refund its linked order") {
+		t.Errorf("the refund returns %v", err)
+	}
 }
