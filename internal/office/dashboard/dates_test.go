@@ -253,7 +253,6 @@ func TestDatesBeyondTheQuotaAreNotAddedInPart(t *testing.T) {
 }
 
 func TestSupportExchangesButSellsNothing(t *testing.T) {
-	t.Parallel()
 	b := newFestival(t)
 	change := dunes + "/orders/" + b.sellAtFestival("Sunday ticket").ID.String() + "/change"
 	support := b.as(holdfast.RoleSupport)
