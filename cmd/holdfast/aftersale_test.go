@@ -236,7 +236,7 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 	text, _ = awaitMail(t, s.mails, "zorblax0@example.org", "Your confirmation code")
 	confirmation := regexp.MustCompile(`[A-Z2-7]{5}-[A-Z2-7]{5}`).FindString(text)
 	buyer.submit("/verify", url.Values{"code": {confirmation}}, "Return my tickets")
-	buyer.submit("/return", url.Values{}, "Your order was refunded")
+	buyer.submit("/return", url.Values{}, "The tickets are no longer valid.")
 
 	_, offer := awaitMail(t, s.mails, "zorblax1@example.org", "available for you")
 	laptop.awaitText("/e/gig/waitlist", "These seats are reserved for you")
@@ -246,7 +246,7 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 	phone.submit("/offer", url.Values{}, "These seats are reserved for you")
 	phone.awaitText("/e/gig/checkout", "€20.00")
 
-	buyer.awaitText(order, "Your bank did not accept the refund")
+	buyer.awaitText(order, "could not be sent. The organizer still owes it to you")
 	effect := regexp.MustCompile(`eff_\d+`).FindString(s.must("order", "list", "gig", "--state", "refund_failed",
 		"-o", "json"))
 	keys := s.local.SecretFile()

@@ -110,6 +110,18 @@ func TestBoxOfficeGuide(t *testing.T) {
 	mustContain(t, r.run("holdfast report orders hamlet -o csv; head -c 4 tickets.pdf"), ",cash,", ",card,", "%PDF")
 }
 
+// The buyer has two tickets for the gallery, and upgrades one to the stalls.
+func TestExchangeGuide(t *testing.T) {
+	r := newGuideReader(t)
+	r.setUp(newSurfer(t))
+	file := find(t, "(?s)(# hamlet.yaml.*?)```", readFile(t, "../../docs/start.md"))
+	writeFile(t, r.home, "hamlet.yaml", file+`extras: [{name: Parking, price: "8.00", stock: 20}]`)
+	r.run("holdfast event apply -f hamlet.yaml; holdfast event open hamlet")
+	sold := r.run("holdfast order sell hamlet --general 2 --section Gallery --by cash -o json")
+	r.follow("organizers/exchanges.md", "K7M3QXA", find(t, `"code": ?"(\w+)"`, sold))
+	mustContain(t, r.run("holdfast order list hamlet"), "8.00 GBP", "32.00 GBP")
+}
+
 // The guides begin where docs/start.md ends, with an order of three seats for Hamlet.
 func TestOrganizerGuides(t *testing.T) {
 	r := newGuideReader(t)

@@ -120,7 +120,16 @@ func TestOtherProgramsReadAnInvoice(t *testing.T) {
 		t.Skip("needs -readers")
 	}
 	open, school := invoice()
+	open.DueMinor = 340_00
+	partly := open
+	partly.PaidMinor = 100_00
+	partly.DueMinor = 240_00
+	settled := open
+	settled.PaidMinor = 340_00
+	settled.PaidAt = open.Due
+	settled.DueMinor = 0
 	online := open
+	online.DueMinor = 0
 	online.SaleKind = holdfast.SoldByPayment
 	online.Due = time.Time{}
 	online.PayTo = ""
@@ -139,6 +148,8 @@ func TestOtherProgramsReadAnInvoice(t *testing.T) {
 			"Date of the event Friday, 12 March 2027, 19:30", "Please pay €340.00 by 30 January 2027", "Pay to: IBAN DE02",
 			"28 × Stalls, Pupil 7% €314.02 €21.98 €336.00 Fees 19% €3.36 €0.64 €4.00 Total €317.38 €22.62 €340.00 By tax rate"},
 			[]string{"Steffi", "is paid", "test mode", "Corrects"}},
+		"partly":  {partly, school, []string{"We have received €100.00 so far.", "Please pay €240.00"}, []string{"is paid"}},
+		"settled": {settled, school, []string{"This invoice is paid."}, []string{"Please pay"}},
 		"named":   {open, person.Person{Name: school.Name}, []string{"Billed to Steffi Meier Invoice"}, nil},
 		"paid":    {online, school, []string{"Invoice E7", "This invoice is paid."}, []string{"Please pay", "Due on"}},
 		"receipt": {online, person.Person{Name: school.Name}, []string{"Receipt E7"}, []string{"Billed", "Steffi", "is paid"}},
