@@ -165,9 +165,17 @@ var machineAnswers = query.Table(
 	query.Answer(query.Move, func(m *Machine, _ *query.Call, q query.MoveRequest) (query.MoveState, error) {
 		move := m.state.moves.Of(q.Event)
 		rest := move.Data[min(int(q.Offset), len(move.Data)):]
-		return query.MoveState{Number: move.Number, To: move.To, Data: rest[:min(len(rest), command.MovePartBytesMax)],
+		return query.MoveState{Number: move.Number, To: move.To, With: move.With,
+			Data: rest[:min(len(rest), command.MovePartBytesMax)],
 			Full: !m.CanImportEvent(), RestoreEpoch: m.state.restoreEpoch, Suspended: m.state.pausedAfterRestore,
 			Progress: m.state.moves.Progress()}, nil
+	}),
+	query.Answer(query.Show, func(m *Machine, c *query.Call, _ query.None) (view.Show, error) {
+		show, found := m.Show(c.Event)
+		if !found {
+			return show, query.NotFound("event", c.Event)
+		}
+		return show, nil
 	}),
 	query.Answer(query.ColdFiles, func(m *Machine, _ *query.Call, _ query.None) ([]query.ColdFileID, error) {
 		return m.ColdFiles(), nil

@@ -24,7 +24,7 @@ func (m *Machine) executeAudited(cmd []byte) holdfast.Outcome {
 	return outcome
 }
 
-// auditDate adds the change of another date than that of an audited PutEvent to the audit log. Call it before the change.
+// auditDate adds the change of one date by an audited PutShow to the audit log. Call it before the change.
 func (m *Machine) auditDate(e *event, put *command.PutEvent) {
 	if m.auditedAuthor == "" {
 		return

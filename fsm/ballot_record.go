@@ -15,7 +15,7 @@ import (
 // This file writes the lines of a ballot's public record, which docs/reference/ballot-record.md defines. The digest covers their
 // bytes, and the lines of entries are written again for each download, so the output for a stored entry must never change.
 
-const ballotRecordFormat = 1
+const ballotRecordFormat = 2
 
 // recordLine returns a line that has one object under a name.
 func recordLine(name string, value any) []byte {
@@ -61,6 +61,7 @@ type (
 		AccessiblePool      int               `json:"accessible_pool,omitempty"`
 		WheelchairsPerOrder int               `json:"wheelchairs_per_order"`
 		DayRoom             []int             `json:"day_room,omitempty"`
+		DayReserved         []int             `json:"day_reserved,omitempty"`
 		PriceTypes          []recordPriceType `json:"price_types"`
 		Tiers               []recordTier      `json:"tiers"`
 		Sections            []recordSection   `json:"sections"`
@@ -111,9 +112,13 @@ func dateLine(hall *event) []byte {
 		date.PriceTypes[i] = recordPriceType{t.Name, t.PerOrderMax}
 	}
 	limits := spec.DayLimits()
-	used := limits.Used(hall.units.Stock())
+	stock := hall.units.Stock()
+	used := limits.Used(stock)
+	room := limits.Room(stock)
 	for day, capacity := range limits.Capacity {
-		date.DayRoom = append(date.DayRoom, int(capacity)-used[day])
+		left := int(capacity) - used[day]
+		date.DayRoom = append(date.DayRoom, left)
+		date.DayReserved = append(date.DayReserved, left-room[day])
 	}
 	for i := range spec.Tiers {
 		index := holdfast.TierIndex(i)

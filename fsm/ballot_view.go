@@ -336,6 +336,7 @@ func (t *demandTally) addSeats(b *ballot, dates []*event) {
 		isPublic := publicAllocationsAt(spec, b.lastEntryMs())
 		bySection := make([]int, len(spec.Sections))
 		byTier := make([]int, len(spec.Tiers))
+		reserved := make([]int, len(spec.Tiers))
 		taken := make([]uint32, len(spec.Tiers))
 		sectionTiers := make([]holdfast.TierIndex, len(spec.Sections))
 		row := holdfast.DemandRow{Name: spec.Name}
@@ -351,16 +352,20 @@ func (t *demandTally) addSeats(b *ballot, dates []*event) {
 				bySection[units.Section(u)]++
 				byTier[units.Tier(u)]++
 				row.Free++
+			case units.SpecAllocation(u) != holdfast.Public:
+				reserved[units.Tier(u)]++
 			}
 		}
 		if limits := spec.DayLimits(); limits.Any() {
 			stock := make([]eventspec.TierStock, len(spec.Tiers))
 			for i := range stock {
-				stock[i] = eventspec.TierStock{Free: byTier[i], Taken: int(taken[i])}
+				stock[i] = eventspec.TierStock{Free: byTier[i], Taken: int(taken[i]), Reserved: reserved[i]}
 			}
-			var blocked int
-			byTier, blocked = limits.Available(stock)
-			row.Free -= blocked
+			available := limits.Availability(stock, 0)
+			row.Free = available.Total.Tickets
+			for i := range byTier {
+				byTier[i] = available.Tiers[i].Tickets
+			}
 			for i := range bySection {
 				bySection[i] = min(bySection[i], byTier[sectionTiers[i]])
 			}

@@ -36,6 +36,7 @@ var handlers = byKind(
 	newHandler((*Machine).cancelInvoice, nil),
 
 	newHandler((*Machine).putEvent, (*Machine).fillPutEventResult),
+	newHandler((*Machine).putShow, (*Machine).fillPutShowResult),
 	newChangeHandler((*Machine).publishEvent),
 	newChangeHandler((*Machine).postponeEvent),
 	newChangeHandler((*Machine).changeVenue),

@@ -36,9 +36,15 @@ var waysToAPlace = []wayToAPlace{
 	{kind: command.KindHold, name: "by quantity", prepare: holding((*festival).byQuantity)},
 	{kind: command.KindHold, name: "by number", prepare: holding((*festival).byNumber)},
 	{kind: command.KindHold, name: "wish", prepare: holding((*festival).wish)},
-	{kind: command.KindHold, name: "from an allocation", prepare: func(f *festival) func() {
+	{kind: command.KindHold, name: "from an allocation", keepsPlace: true, prepare: func(f *festival) func() {
 		f.allocate("press")
 		return func() { f.send(&command.Hold{Buyer: ann, Allocation: 1, Selections: f.byQuantity()}) }
+	}},
+	{kind: command.KindHold, name: "from a later allocation", prepare: func(f *festival) func() {
+		return func() {
+			f.allocate("press")
+			f.send(&command.Hold{Buyer: ann, Allocation: 1, Selections: f.byQuantity()})
+		}
 	}},
 
 	{kind: command.KindSwap, name: "by quantity", prepare: swapping((*festival).byQuantity)},
@@ -48,7 +54,7 @@ var waysToAPlace = []wayToAPlace{
 	{kind: command.KindFor[command.StaffHold](), name: "by quantity", prepare: func(f *festival) func() {
 		return func() { f.send(&command.StaffHold{Selections: f.byQuantity()}) }
 	}},
-	{kind: command.KindFor[command.StaffHold](), name: "by number from an allocation", prepare: func(f *festival) func() {
+	{kind: command.KindFor[command.StaffHold](), name: "by number from an allocation", keepsPlace: true, prepare: func(f *festival) func() {
 		f.allocate("press")
 		return func() { f.send(&command.StaffHold{Selections: f.byNumber()}) }
 	}},
@@ -129,7 +135,7 @@ var waysToAPlace = []wayToAPlace{
 		f.joinWaitlist()
 		return func() { f.must(&command.Block{Seats: unitsOf(f.wanted), Unblock: true}) }
 	}},
-	{kind: command.KindFor[command.Allocate](), name: "offer to the waitlist", prepare: func(f *festival) func() {
+	{kind: command.KindFor[command.Allocate](), name: "offer to the waitlist", keepsPlace: true, prepare: func(f *festival) func() {
 		f.allocate("press")
 		f.joinWaitlist()
 		return func() { f.allocate("public") }
@@ -152,8 +158,9 @@ var waysToAPlace = []wayToAPlace{
 }
 
 // takeNoPlace lists the other commands of a shard. They give places back, or concern tickets that have theirs already.
+// A show has no days.
 const takeNoPlace = `extend release begin_payment sell cancel_payment set_price_types record_payment correct_payment cancel_invoice set_account
-	set_sale put_picture put_codes publish_event postpone_event change_venue cancel_event mail_holders delete_event
+	put_show set_sale put_picture put_codes publish_event postpone_event change_venue cancel_event mail_holders delete_event
 	open_queue join_batch draw start_session advance_queue set_queue leave_queue
 	join_waitlist leave_waitlist claim_offer enter_ballot leave_ballot remind_winners decide_group
 	attach_payment fail_payment dispute report_refunds subscribe retry_effect set_restore_epoch mark_refunded

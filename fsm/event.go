@@ -21,8 +21,6 @@ func (m *Machine) Spec(id holdfast.EventID) *eventspec.Spec {
 // putEvent creates an event or applies a new description to it.
 func (m *Machine) putEvent(c *command.PutEvent) holdfast.Outcome {
 	switch e := m.event(c.Event); {
-	case e == nil && len(c.Dates) > 0:
-		return holdfast.EventUnknown
 	case e == nil:
 		return m.createEvent(c.Event, c.ExpectedVersion, new(c.Spec.AsNew()))
 	case e.spec.Status == eventspec.StatusDeleted:

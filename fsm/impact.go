@@ -31,6 +31,7 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 	now := &next.Details
 	text("venue.name", was.Venue.Name, now.Venue.Name, holdfast.NotificationVenueChanged)
 	text("venue.address", was.Venue.Address, now.Venue.Address, holdfast.NotificationVenueChanged)
+	text("venue.city", was.Venue.City, now.Venue.City, holdfast.NotificationVenueChanged)
 	text("venue.time_zone", old.TimeZone.Name, next.TimeZone.Name, holdfast.NotificationEventChanged)
 	add(timeChanges(was.Doors, now.Doors), "doors", holdfast.NotificationEventChanged, "the doors open at another time")
 	add(timeChanges(was.Starts, now.Starts), "starts", holdfast.NotificationEventChanged, "the event starts at another time")
@@ -43,19 +44,25 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 
 	layout := e.units.Layout(old)
 	otherAccess := 0
+	lostView := 0
 	var soldTiers [eventspec.TiersMax]bool
 	var soldTypes [eventspec.PriceTypesMax]bool
 	for unit := range holdfast.SeatIndex(e.units.Len()) {
 		if e.units.State(unit) == holdfast.Sold {
 			soldTiers[e.units.Tier(unit)] = true
 			soldTypes[e.units.PriceType(unit)] = true
-			if at, _ := layout.SeatLocation(unit); old.AccessAt(at) != next.AccessAt(at) {
+			at, _ := layout.SeatLocation(unit)
+			if old.AccessAt(at) != next.AccessAt(at) {
 				otherAccess++
+			}
+			if next.RestrictedViewAt(at) && !old.RestrictedViewAt(at) {
+				lostView++
 			}
 		}
 	}
 	add(otherAccess > 0, "sections", 0,
 		"sold seats become, or stop being, wheelchair or companion seats: %d", otherAccess)
+	add(lostView > 0, "sections", 0, "sold seats get a restricted view: %d", lostView)
 	for i, t := range old.Tiers {
 		field := "tiers"
 		if t.Extra {

@@ -173,6 +173,7 @@ func (m *Machine) allocate(e *event, c *command.Allocate) holdfast.Outcome {
 	e.life.Allocated = sortedAllocations(names)
 	if len(moved) > 0 {
 		m.setSpec(e, &next)
+		m.state.overrideAllocation(e, moved, c.Allocation)
 		e.revision++ // the gap makes watchers read all seats again
 		m.announce(e)
 	}

@@ -146,6 +146,7 @@ func (m *Machine) changeVenue(e *event, c *command.ChangeVenue) holdfast.Outcome
 	}
 
 	m.setSpec(e, &next)
+	m.state.overrideVenue(e, c.Venue)
 	m.notifyOf(e, impacts)
 	m.announce(e)
 	return holdfast.OK
@@ -174,6 +175,9 @@ func (m *Machine) deleteEvent(c *command.DeleteEvent) holdfast.Outcome {
 
 	e.saleState = holdfast.SaleClosed
 	e.life = eventLife{Refusals: e.life.Refusals}
+	m.state.touchRecord(e)
+	e.show = nil
+	e.overrides = nil
 	show := e.spec.ShowKey()
 	m.applyUpdate(e, u)
 	m.removeDate(show, e.id)

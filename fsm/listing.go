@@ -37,7 +37,7 @@ func (e *event) listing() Listing {
 		StartsMs:   e.spec.Details.Starts.UnixMs,
 		EndsMs:     e.spec.EndMs(),
 		TimeZone:   e.spec.TimeZone.Name,
-		Venue:      e.spec.Details.Venue.Name,
+		Venue:      e.spec.Details.Venue.ShortName(),
 		Performers: strings.Join(e.spec.Details.Performers, ", "),
 	}
 }

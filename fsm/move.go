@@ -14,11 +14,11 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/invariant"
 )
 
-// This file moves an event from one shard to another; command.MoveEvent lists the steps. The source shard removes the
-// event before the target imports it, so two shards never sell the same seats. The event is transferred as an ordinary
-// shard snapshot that contains only this event.
+// This file migrates an event from one shard to another, with all other dates of its show; command.MoveEvent lists the steps.
+// The source shard removes the event before the target imports it, so two shards never sell the same seats.
+// The event is transferred as an ordinary shard snapshot that contains only these events.
 
-// moveRecordsMax limits the number of holds and orders of an event that moves to another shard. A shard cannot execute
+// moveRecordsMax limits the number of holds and orders of a show that moves to another shard. A shard cannot execute
 // other commands while it copies these records.
 const moveRecordsMax = 250_000
 
@@ -49,57 +49,79 @@ func (m *Machine) moveEvent(c *command.MoveEvent) holdfast.Outcome {
 	return holdfast.EventChanged
 }
 
-// exportEvent removes an event and all its records from the shard. It keeps a snapshot of them in move.Data, to be
-// copied to the target shard.
+// exportEvent removes the dates of an event's show and all their records from the shard. It keeps a snapshot of them in
+// move.Data, to be copied to the target shard.
 func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
-	switch {
-	case e == nil:
+	if e == nil {
 		return holdfast.EventUnknown
-	case e.saleState == holdfast.SaleOpen, int(e.holdCount)+len(e.orders) > moveRecordsMax, m.hasRefundEffects(e),
-		len(m.state.datesOf(e)) > 0, e.hasBusyBallot():
-		return holdfast.EventNotMovable
-	case m.state.pausedAfterRestore:
+	}
+	dates := m.state.showOf(e)
+	records := 0
+	for _, date := range dates {
+		records += int(date.holdCount) + len(date.orders)
+		if date.saleState == holdfast.SaleOpen || records > moveRecordsMax || m.hasRefundEffects(date) || date.hasBusyBallot() {
+			return holdfast.EventNotMovable
+		}
+	}
+	if m.state.pausedAfterRestore {
 		return holdfast.PaymentsPaused
 	}
 
-	var ofEvent, ofOthers auditlog.Log
+	var ofShow, ofOthers auditlog.Log
 	for _, r := range m.state.audit.Records() {
-		if command.EventOf(r.Command) == e.id {
-			ofEvent.Add(r)
+		if slices.Contains(dates, m.event(command.EventOf(r.Command))) {
+			ofShow.Add(r)
 		} else {
 			ofOthers.Add(r)
 		}
 	}
 	m.state.audit = ofOthers
-	m.state.orderIndex.Depart(m.state.indexOf(e, false))
 	move.Organization = e.spec.Organization
-	move.Data = m.extractEvent(e, move.To, ofEvent)
-	m.removeDate(e.spec.ShowKey(), e.id)
-	m.state.moves = m.state.moves.With(move)
+	var carried moves.Table
+	for _, date := range dates {
+		m.state.orderIndex.Depart(m.state.indexOf(date, false))
+		if date != e {
+			carried = carried.With(moves.Move{Event: date.id, Number: m.state.moves.Of(date.id).Number + 1, To: move.To,
+				With: e.id, Organization: move.Organization})
+		}
+	}
+	move.Data = m.extractEvents(dates, move.To, ofShow, carried)
+	m.setDates(e.spec.ShowKey(), slices.DeleteFunc(slices.Clone(m.datesByShow[e.spec.ShowKey()]), func(id holdfast.EventID) bool {
+		return m.event(id) == nil
+	}))
+	for _, each := range append(carried, move) {
+		m.state.moves = m.state.moves.With(each)
+	}
 	return holdfast.OK
 }
 
-// extractEvent removes an event and its records from the shard, and returns its export: a snapshot of the shard `to`
-// that has only this event, and the given audit log.
-func (m *Machine) extractEvent(e *event, to holdfast.ShardID, audit auditlog.Log) []byte {
+// extractEvents removes events and their records from the shard, and returns their export: a snapshot of the shard `to`
+// that has only these events, the given audit log, and the moves of those that the first one carries.
+func (m *Machine) extractEvents(events []*event, to holdfast.ShardID, audit auditlog.Log, carried moves.Table) []byte {
 	m.publishQueueChanges()
-	// Skip a revision number. The gap makes watchers reload the event, and so discover that it has left.
-	e.revision++
-	m.publishEventChange(e)
-	m.noteDeparture(e)
+	for _, e := range events {
+		// Skip a revision number. The gap makes watchers reload the event, and so discover that it has left.
+		e.revision++
+		m.publishEventChange(e)
+		m.noteDeparture(e)
+	}
 
 	old := m.state
 	exported := old.withoutEvents()
 	exported.commandOutcomes = dedup.NewTable(1)
 	exported.endedHolds = dedup.NewEndedHolds()
 	exported.audit = audit
-	exported.orderIndex = *old.indexOf(e, false)
-	exported.takeEvents(&old, e)
+	exported.moves = carried
+	exported.orderIndex = *old.indexOf(events[0], false)
+	for _, e := range events[1:] {
+		exported.orderIndex.Add(old.indexOf(e, false))
+	}
+	exported.takeEvents(&old, events...)
 	var data bytes.Buffer
 	_, err := (&StateView{shard: to, state: exported, pin: &container.Pin{}}).WriteTo(&data)
 	invariant.Require(err == nil, "an event cannot be exported: %v", err)
 
-	m.dropEvents(e)
+	m.dropEvents(events...)
 	return data.Bytes()
 }
 
@@ -148,25 +170,51 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 	from, err := Restore(Config{Shard: m.shard}, bytes.NewReader(move.Data))
 	switch {
 	case err != nil,
-		len(from.state.events) != 1,
-		from.event(move.Event) == nil,
+		!m.isExportOf(move, from),
 		len(from.Check()) > 0,
 		m.sharesIDs(from):
 		return holdfast.EventConflict
-	case !m.state.accessCodes.CanAddAll(&from.state.accessCodes), !m.CanImportEvent():
+	case !m.state.accessCodes.CanAddAll(&from.state.accessCodes), !m.canImport(from):
 		return holdfast.EventsFull
 	}
 
 	move.Data = nil
 	m.state.moves = m.state.moves.With(move)
 	m.state.orderIndex.LastChange = max(m.state.orderIndex.LastChange, from.state.orderIndex.LastChange)
-	from.event(move.Event).life.ArrivalChange = m.state.nextChange()
-	m.adoptEvent(from, move.Event)
+	for _, carried := range from.state.moves {
+		carried.Organization = ""
+		m.state.moves = m.state.moves.With(carried)
+	}
+	for _, e := range from.state.events {
+		e.life.ArrivalChange = m.state.nextChange()
+	}
+	m.adoptEvents(from)
 	return holdfast.OK
 }
 
-// adoptEvent adds the event of a machine that was restored from an export. That machine must not be used afterwards.
-func (m *Machine) adoptEvent(from *Machine, id holdfast.EventID) {
+// isExportOf reports whether a machine has the event of a move, and besides only dates that this move carries here.
+func (m *Machine) isExportOf(move moves.Move, from *Machine) bool {
+	e := from.event(move.Event)
+	if e == nil || len(from.state.events) != 1+len(from.state.moves) {
+		return false
+	}
+	return !slices.ContainsFunc(from.state.moves, func(carried moves.Move) bool {
+		date := from.event(carried.Event)
+		isKnown := m.event(carried.Event) != nil || m.Cold(carried.Event) != nil || m.state.moves.Of(carried.Event).Number >= carried.Number
+		return date == nil || date == e || isKnown || carried.With != e.id || carried.To != m.shard || len(carried.Data) > 0
+	})
+}
+
+// canImport reports whether the shard has room for the events, images and moves of an export.
+func (m *Machine) canImport(from *Machine) bool {
+	return m.CanImportEvent() && len(m.state.events)+len(from.state.events) <= m.limit(holdfast.EventsInMemoryMax) &&
+		m.state.pictures.Len()+from.state.pictures.Len() <= picturesInMemoryFactor*m.picturesMax() &&
+		len(m.state.moves)+len(from.state.moves) <= moves.Max
+}
+
+// adoptEvents adds the events of a machine that was restored from an export. That machine must not be used afterwards.
+func (m *Machine) adoptEvents(from *Machine) {
+	events := slices.Clone(from.state.events)
 	m.state.lastEffectID = max(m.state.lastEffectID, from.state.lastEffectID)
 	for _, x := range from.Effects(0, math.MaxInt) {
 		slot := from.findEffect(x.ID)
@@ -199,22 +247,28 @@ func (m *Machine) adoptEvent(from *Machine, id holdfast.EventID) {
 		m.output.result.Effect = from.state.lastEffectID
 	}
 	m.state.lastEffectID = from.state.lastEffectID
-	m.state.orderIndex.Add(from.state.indexOf(from.event(id), false))
+	for _, e := range events {
+		m.state.orderIndex.Add(from.state.indexOf(e, false))
+		e.offersDue = false // this shard makes the offers, unless it is paused after a restore
+	}
 	m.changeBeforeEntry = m.state.orderIndex.LastChange // readers may have seen the numbers of the event's orders
 	m.applyDueSchedules()
 	m.publishQueueChanges()
 
-	e := from.event(id)
-	e.offersDue = false // this shard makes the offers, unless it is paused after a restore
-	m.state.takeEvents(&from.state, e)
+	m.state.takeEvents(&from.state, events...)
 	for _, r := range from.state.audit.Records() {
 		m.state.audit.Add(r)
 	}
 	m.rebuildIndexes(m.hashSeed)
-	m.addDate(e)
-	m.changeTerms(e) // a phase may have begun during the move
-	m.markOffersDue(e)
-	m.publishEventChange(e)
+	for _, e := range events {
+		m.addDate(e)
+	}
+	for _, e := range events {
+		m.state.setRecord(e, m.state.recordOf(e))
+		m.changeTerms(e) // a phase may have begun during the move
+		m.markOffersDue(e)
+		m.publishEventChange(e)
+	}
 }
 
 // sharesIDs reports whether two machines have a hold with the same id, or a payment with the same reference.
@@ -247,7 +301,7 @@ func (m *Machine) MovedTo(id holdfast.EventID) (shard holdfast.ShardID, moved bo
 	switch move := m.state.moves.Of(id); {
 	case move.Number == 0 || m.event(id) != nil || m.Cold(id) != nil:
 		return 0, false
-	case len(move.Data) > 0:
+	case len(move.Data) > 0, move.With != 0 && len(m.state.moves.Of(move.With).Data) > 0:
 		return m.shard, true
 	default:
 		return move.To, true

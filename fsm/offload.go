@@ -137,7 +137,7 @@ func (m *Machine) offloadEvent(c *command.OffloadEvent) holdfast.Outcome {
 	cold.Performers = ""
 	cold.problems = e.problems.cold()
 	cold.indexed = m.state.indexForOffload(e)
-	cold.Data = m.extractEvent(e, m.shard, auditlog.Log{})
+	cold.Data = m.extractEvents([]*event{e}, m.shard, auditlog.Log{}, nil)
 	cold.Hash = sha256.Sum256(cold.Data)
 	cold.Bytes = len(cold.Data)
 	m.state.cold = m.state.cold.with(cold)
@@ -263,7 +263,7 @@ func (m *Machine) reloadEvent(c *command.ReloadEvent) holdfast.Outcome {
 	m.state.cold = m.state.cold.without(c.Event)
 	m.state.orderIndex.Remove(from.state.indexOf(from.event(c.Event), true))
 	from.event(c.Event).life.ReloadedMs = m.state.wallMs
-	m.adoptEvent(from, c.Event)
+	m.adoptEvents(from)
 	return holdfast.OK
 }
 
@@ -395,7 +395,7 @@ func (s *state) readColdEvents(f *frame.Reader) {
 		c.Title = string(f.Long(title))
 		c.Data = f.Long(data)
 		for _, name := range []*string{&c.show.Organization, &c.show.Name, &c.TimeZone, &c.Venue} {
-			*name = string(f.Long(f.Count("bytes of a name", eventspec.DetailBytesMax)))
+			*name = string(f.Long(f.Count("bytes of a name", holdfast.SpecBytesMax)))
 		}
 		c.indexed.read(f)
 		c.problems = coldProblems{refundsDue: f.U32(), openInvoices: f.U32(), invoicesDueMs: int64(f.U64())}

@@ -35,9 +35,11 @@ func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Out
 	next.Details.Starts = c.Starts
 	next.Details.Ends = c.Ends
 	next.Days = c.ApplyTo(old.Days)
+	next.ResolveTimes()
+	m.keepPastTimes(e, &next)
 	next.Postponed.RefundUntilMs = c.RefundUntilMs
 	latest := postponement{OrdersEnd: m.nextOrderSlot(), AtMs: now, UntilMs: c.RefundUntilMs}
-	corrects := c.Starts.UnixMs == old.Details.Starts.UnixMs
+	corrects := next.Details.Starts.UnixMs == old.Details.Starts.UnixMs
 	if n := len(e.life.Postponements); corrects && n > 0 {
 		latest.OrdersEnd = e.life.Postponements[n-1].OrdersEnd
 		latest.AtMs = e.life.Postponements[n-1].AtMs
@@ -58,7 +60,13 @@ func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Out
 	case c.ExpectedVersion != 0 && c.ExpectedVersion != e.version:
 		return holdfast.EventChanged
 	}
-	switch r := checkNewDate(old, &next, now); {
+	r := checkNewDate(old, &next, now)
+	written := next // as the next edit will describe it, without the times that were kept
+	written.ResolveTimes()
+	if r == nil && !eventspec.Equal(written.SaleTimes(), next.SaleTimes()) {
+		r = refusalOf(holdfast.EventInvalid, written.Validate())
+	}
+	switch {
 	case r != nil:
 		return e.refuse(c, r)
 	case len(earlier) > postponementsMax:
@@ -80,6 +88,7 @@ func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Out
 		m.emptyHouse(e)
 	}
 	m.setSpec(e, &next)
+	m.state.touchRecord(e)
 	m.announce(e)
 	return holdfast.OK
 }

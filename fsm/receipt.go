@@ -33,6 +33,8 @@ type letterhead struct {
 	FeeName    string           `cbor:"9,keyasint,omitzero"`
 	Tiers      []string         `cbor:"10,keyasint,omitempty"`
 	PriceTypes []string         `cbor:"11,keyasint,omitempty"`
+	// TierStartsMs has the start of each tier's first day, at a festival. It is 0 for an add-on without days.
+	TierStartsMs []int64 `cbor:"12,keyasint,omitempty"`
 }
 
 const (
@@ -50,6 +52,9 @@ func letterheadOf(spec *eventspec.Spec) letterhead {
 	l.Seller.Name = cmp.Or(l.Seller.Name, spec.Details.Contact.Name)
 	for _, t := range spec.Tiers {
 		l.Tiers = append(l.Tiers, t.Name)
+		if len(spec.Days) > 0 {
+			l.TierStartsMs = append(l.TierStartsMs, firstStartMs(spec.Days, t.DaysOf(len(spec.Days))))
+		}
 	}
 	for _, t := range spec.Prices.Types {
 		l.PriceTypes = append(l.PriceTypes, t.Name)
@@ -57,11 +62,38 @@ func letterheadOf(spec *eventspec.Spec) letterhead {
 	return l
 }
 
+func firstStartMs(days []eventspec.Day, among holdfast.DaySet) int64 {
+	for i, day := range days {
+		if among.Has(i) {
+			return day.Starts.UnixMs
+		}
+	}
+	return 0
+}
+
+// startsMsOf returns when the event begins for an order: at a festival, on the first day of its tickets.
+func (s *state) startsMsOf(o *orderRecord, q *eventspec.Quote, sale *entryRecord, l *letterhead) (firstMs int64) {
+	if len(l.TierStartsMs) == 0 {
+		return l.StartsMs
+	}
+	for _, part := range s.entryParts(o, q, sale) {
+		if part.Kind != holdfast.PartTicket {
+			continue
+		}
+		tier := int(s.tickets.At(s.ticketSlot(o, int(part.Ticket)-1)).Tier)
+		if tier < len(l.TierStartsMs) && l.TierStartsMs[tier] != 0 {
+			firstMs = min(cmp.Or(firstMs, l.TierStartsMs[tier]), l.TierStartsMs[tier])
+		}
+	}
+	return cmp.Or(firstMs, l.StartsMs)
+}
+
 // showsSame reports whether two letterheads show the same, apart from their numbers.
 func (l letterhead) showsSame(other letterhead) bool {
 	return l.Seller == other.Seller && l.Title == other.Title && l.StartsMs == other.StartsMs &&
 		l.TimeZone == other.TimeZone && l.Test == other.Test && l.FeeName == other.FeeName &&
-		slices.Equal(l.Tiers, other.Tiers) && slices.Equal(l.PriceTypes, other.PriceTypes)
+		slices.Equal(l.Tiers, other.Tiers) && slices.Equal(l.PriceTypes, other.PriceTypes) &&
+		slices.Equal(l.TierStartsMs, other.TierStartsMs)
 }
 
 // checkLetterheads refuses an update that would need one letterhead too many.
@@ -144,7 +176,7 @@ func (s *state) receiptView(o *orderRecord, q *eventspec.Quote, ledger []*entryR
 	l := e.letterheadFor(entry.Receipt)
 	r := holdfast.Receipt{Number: e.receiptNumber(entry.Receipt), Kind: entry.Kind, At: holdfast.WallTime(entry.AtMs),
 		TimeZone: l.TimeZone, Test: l.Test, SellerName: l.Seller.Name, SellerAddress: l.Seller.Address,
-		SellerTaxID: l.Seller.TaxID, Title: l.Title, Starts: holdfast.WallTime(l.StartsMs), Order: h.ID.Order(),
+		SellerTaxID: l.Seller.TaxID, Title: l.Title, Starts: holdfast.WallTime(s.startsMsOf(o, q, ledger[0], l)), Order: h.ID.Order(),
 		Code: o.Code, SaleKind: o.Kind, Currency: e.spec.Currency}
 	if entry.Kind == holdfast.LedgerSale {
 		s.addPaymentsToReceipt(o, &r)

@@ -152,10 +152,13 @@ func (m *Machine) codeOfShow(e *event, slot uint32) accesscode.Code {
 }
 
 // coldDatesFor returns the offloaded dates that must return to memory before a command of this kind can run for the
-// event. A date that may still sell needs their counts, and linked orders need each other.
+// event. A date that may still sell needs their counts, linked orders need each other, and some commands are for all dates.
 func (m *Machine) coldDatesFor(e *event, kind command.Kind) []holdfast.EventID {
-	if e == nil || !e.hasColdDates ||
-		e.saleState == holdfast.SaleClosed && (kind.IsShopping() || !e.life.LinksToOtherDates) {
+	if e == nil || !e.hasColdDates {
+		return nil
+	}
+	isForShow := kind == command.KindFor[command.PutShow]() || kind == command.KindFor[command.MoveEvent]()
+	if !isForShow && e.saleState == holdfast.SaleClosed && (kind.IsShopping() || !e.life.LinksToOtherDates) {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(m.state.datesOf(e)), func(id holdfast.EventID) bool {

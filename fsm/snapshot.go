@@ -69,6 +69,7 @@ func (s *state) write(f *frame.Writer, shard holdfast.ShardID) {
 	for _, e := range s.events {
 		e.write(f)
 	}
+	s.writeShows(f)
 	f.Begin(partAudit)
 	s.audit.Write(f)
 	writeSlab(f, partHolds, &s.holds, (*holdRecord).write)
@@ -196,6 +197,7 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 			s.events = append(s.events, e)
 		}
 	}
+	s.readShows(f)
 	f.Begin(partAudit)
 	s.audit.Read(f)
 	readSlab(f, partHolds, &s.holds, (*holdRecord).read)

@@ -14,7 +14,7 @@ import (
 
 const (
 	snapshotMagic  = "holdfast snapshot\n"
-	snapshotFormat = 7
+	snapshotFormat = 8
 )
 
 // These numbers identify the parts of a snapshot. They are stored on disk: never change them, only add new ones.
@@ -34,6 +34,7 @@ const (
 	partCodes      uint8 = 18
 	partScans      uint8 = 19 // written once per event that has scans
 	partBallot     uint8 = 20 // written once per ballot
+	partShows      uint8 = 21
 	partOrderIndex uint8 = 50
 	partMoves      uint8 = 61
 	partCold       uint8 = 62 // written only if an event is offloaded
@@ -63,6 +64,7 @@ var partNames = map[uint8]string{
 	partCodes:      "codes",
 	partScans:      "scans",
 	partBallot:     "ballot",
+	partShows:      "shows",
 	partOrderIndex: "order index",
 	partMoves:      "moves",
 	partCold:       "offloaded events",

@@ -284,6 +284,9 @@ type event struct {
 	// ones are offloaded. See linkDates.
 	otherDates   []uint16
 	hasColdDates bool
+	// show and overrides are what spec is derived from. Both are nil if the event was described by itself: see showrecord.go.
+	show      *showRecord
+	overrides *dateRecord
 
 	units seating.Inventory // each unit's state and the hold that owns it
 

@@ -9,7 +9,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
-	"github.com/holdfast-db/holdfast/internal/state/invariant"
 	"github.com/holdfast-db/holdfast/internal/state/seating"
 )
 
@@ -34,69 +33,42 @@ type update struct {
 	reshapedSeats  int // see eventspec.Spec.ReshapedSeats
 }
 
-// updateEvent executes PutEvent for an event that exists. It plans the update of every date before it changes any.
+// updateEvent executes PutEvent for an event that exists.
 func (m *Machine) updateEvent(e *event, c *command.PutEvent) holdfast.Outcome {
-	puts := c.ForEachDate()
-	if outcome := m.checkDatesOfUpdate(e, puts); outcome != holdfast.OK {
-		return outcome
+	u := m.planUpdate(e, &c.Spec)
+	outcome := m.checkUpdates(e, c, []*command.PutEvent{c}, []*update{u})
+	if outcome == holdfast.OK && !u.same {
+		m.applyUpdate(e, u)
 	}
-	updates := make([]*update, len(puts))
+	return outcome
+}
+
+// checkUpdates returns OK if the planned updates may all be applied. c is the command that asks for them, and e its event.
+func (m *Machine) checkUpdates(e *event, c command.Command, puts []*command.PutEvent, updates []*update) holdfast.Outcome {
 	reshapedSeats := 0
-	for i, put := range puts {
-		date := m.event(put.Event)
-		u := m.planUpdate(date, &put.Spec)
-		updates[i] = u
+	for i, u := range updates {
 		reshapedSeats += u.reshapedSeats
 		switch {
 		case u.same:
-		case put.ExpectedVersion != date.version:
+		case puts[i].ExpectedVersion != m.event(puts[i].Event).version:
 			return holdfast.EventChanged
 		case u.refusal != nil:
 			return e.refuse(c, u.refusal)
 		case reshapedSeats > reshapedSeatsOfShowMax:
 			return e.refuse(c, conflict("sections", "this removes or reshapes more than %d seats on all dates together: "+
 				"keep them and block them", reshapedSeatsOfShowMax))
-		case len(u.impacts) > 0 && !c.Confirm:
+		case len(u.impacts) > 0 && !puts[i].Confirm:
 			return e.refuse(c, needsConfirmation(u.impacts))
 		}
 	}
 	if !m.state.accessCodes.HasRoomFor(addedCodeTerms(updates)) {
 		return e.refuse(c, noRoomForCodes())
 	}
-
-	for i, put := range puts {
-		if updates[i].same {
-			continue
-		}
-		date := m.event(put.Event)
-		if i > 0 {
-			m.auditDate(date, put)
-			refusal := m.planCodes(date, updates[i]) // again, because the dates before it have changed the table
-			invariant.Require(refusal == nil, "the codes of a date no longer fit")
-		}
-		m.applyUpdate(date, updates[i])
-	}
 	return holdfast.OK
 }
 
 // reshapedSeatsOfShowMax is eventspec.ReshapedSeatsMax for all dates of one command.
 const reshapedSeatsOfShowMax = 4 * eventspec.ReshapedSeatsMax
-
-// checkDatesOfUpdate returns OK if the commands are for dates of the event's show, and one command may change them all.
-func (m *Machine) checkDatesOfUpdate(e *event, puts []*command.PutEvent) holdfast.Outcome {
-	units := e.units.Len()
-	for _, put := range puts[1:] {
-		date := m.event(put.Event)
-		if date == nil || !slices.Contains(e.otherDates, date.index) {
-			return holdfast.EventUnknown
-		}
-		units += date.units.Len()
-	}
-	if units > command.PutUnitsMax {
-		return e.refuse(puts[0], conflict("dates", "one command can change dates with %d seats in all", command.PutUnitsMax))
-	}
-	return holdfast.OK
-}
 
 func addedCodeTerms(updates []*update) (count int) {
 	for _, u := range updates {
@@ -176,9 +148,10 @@ func isSameDescription(a, b eventspec.Spec) bool {
 func (m *Machine) mergeDescription(e *event, u *update) *explanation {
 	old := e.spec
 	next := &u.next
+	*next = next.AsNew()
 	next.Status = old.Status
 	next.Postponed = old.Postponed
-	next.RemovedQuestions = nil
+	m.keepPastTimes(e, next)
 	switch {
 	case next.Name != old.Name:
 		return conflict("name", "the name is fixed")
@@ -198,6 +171,7 @@ func (m *Machine) mergeDescription(e *event, u *update) *explanation {
 				"keep them and block them, or create another event", u.reshapedSeats, eventspec.ReshapedSeatsMax)
 		}
 		*next = next.MergedInto(u.renamed)
+		next.FollowDays(old)
 		next.RemovedQuestions = slices.DeleteFunc(old.AllQuestions(), func(q eventspec.Question) bool {
 			return findQuestion(next.Questions, q.Name) != nil
 		})
@@ -210,6 +184,22 @@ func (m *Machine) mergeDescription(e *event, u *update) *explanation {
 		return refusalOf(holdfast.EventConflict, next.Validate())
 	}
 	return nil
+}
+
+// keepPastTimes keeps the relative times of next that buyers or a draw rely on: see eventspec.Spec.KeepPastTimes.
+func (m *Machine) keepPastTimes(e *event, next *eventspec.Spec) {
+	if e.spec.Status == eventspec.StatusDraft {
+		return
+	}
+	committed := -1
+	if m.state.roomOf(e).queue != nil {
+		committed = e.phaseIndex
+	}
+	nowMs := m.state.wallMs
+	if m.state.isSealed(e) { // its prices and allocations must stay until the draw
+		nowMs = eventspec.InstantMsMax
+	}
+	next.KeepPastTimes(e.spec, nowMs, committed)
 }
 
 func notAsWritten() *explanation {

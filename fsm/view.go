@@ -117,6 +117,7 @@ func (m *Machine) eventView(e *event) view.Event {
 		v.FullPrices = append(v.FullPrices, e.spec.FullPrice(holdfast.TierIndex(i/e.spec.PriceTypes()), price))
 	}
 	v.Total, v.Sections, v.Tiers, v.Allocations = e.units.VisibleCounts(e.spec)
+	v.Available, v.AvailableByAllocation = e.units.Availability(e.spec, v.Tiers, v.Allocations, m.state.wallMs)
 	if e.saleState != holdfast.SaleClosed {
 		v.MoreTicketsAt = holdfast.WallTime(e.spec.MoreTicketsMs(m.state.wallMs, v.Allocations))
 	}

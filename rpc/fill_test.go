@@ -125,6 +125,8 @@ func (f *filler) fill(v reflect.Value) {
 		v.SetUint(1 + (f.next()+uint64(f.round))%255)
 	case reflect.Uint16, reflect.Uint32, reflect.Uint64, reflect.Uint:
 		v.SetUint(f.next())
+	case reflect.Int8:
+		v.SetInt(int64(1 + f.next()%127))
 	case reflect.Int32, reflect.Int64, reflect.Int:
 		v.SetInt(int64(f.next()))
 	case reflect.String:

@@ -28,7 +28,9 @@ import (
 // usesQuota marks the kinds of commands that Server.propose knows.
 var usesQuota = func() (kinds [256]bool) {
 	kinds[command.KindFor[command.AssignEvent]()] = true
+	kinds[command.KindFor[command.AssignDates]()] = true
 	kinds[command.KindFor[command.PutEvent]()] = true
+	kinds[command.KindFor[command.PutShow]()] = true
 	kinds[command.KindFor[command.PutCodes]()] = true
 	kinds[command.KindFor[command.PutUser]()] = true
 	kinds[command.KindFor[command.PutInvitation]()] = true
@@ -123,9 +125,9 @@ func (s *Server) changesByOrganization(ctx context.Context, batch []byte) (_ map
 		decoded, err := command.Decode(cmd)
 		var name string
 		switch c := decoded.(type) {
-		case *command.AssignEvent, *command.PutUser, *command.PutInvitation, *command.StartRehearsal:
+		case *command.AssignEvent, *command.AssignDates, *command.PutUser, *command.PutInvitation, *command.StartRehearsal:
 			name = command.OrganizationOf(c)
-		case *command.PutEvent, *command.PutCodes:
+		case *command.PutEvent, *command.PutShow, *command.PutCodes:
 			_, err = s.node.ReadDirectory(ctx, true, func(m *directory.Machine) {
 				if a, ok := m.ByID(c.Head().Event); ok {
 					name = a.Organization
@@ -135,15 +137,28 @@ func (s *Server) changesByOrganization(ctx context.Context, batch []byte) (_ map
 		if err != nil {
 			return nil, 0, 0, err
 		}
-		if put, ok := decoded.(*command.PutEvent); ok && name != "" {
-			for _, date := range put.ForEachDate() {
-				changes[name] = append(changes[name], date)
-			}
-		} else if name != "" {
-			changes[name] = append(changes[name], decoded)
+		if name != "" {
+			changes[name] = append(changes[name], byDate(decoded)...)
 		}
 	}
 	return changes, weight, scans, nil
+}
+
+// byDate returns what a command for a whole show means for each date, and any other command as it is.
+func byDate(c command.Command) (all []command.Command) {
+	switch c := c.(type) {
+	case *command.AssignDates:
+		for _, date := range c.ForEachDate() {
+			all = append(all, date)
+		}
+	case *command.PutShow:
+		for _, date := range c.ForEachDate() {
+			all = append(all, date)
+		}
+	default:
+		all = append(all, c)
+	}
+	return all
 }
 
 // checkChanges returns an error if the commands would take an organization over a quota, or let its user take money with

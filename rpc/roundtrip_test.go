@@ -60,7 +60,6 @@ var notSet = []exempt{
 	field(func(v *command.SeatSelection) any { return &v.Adjacent }, byName),
 	field(func(v *command.SeatSelection) any { return &v.Wish },
 		"see TestAWishIsHeldOrAnsweredWithChoices of the client"),
-	field(func(v *command.PutEvent) any { return &v.Dates }, "see TestAnEditReachesAllDatesOrNone of eventplan"),
 	field(func(v *eventspec.Growth) any { return &v.Section }, "the description has one section"),
 	field(func(v *holdfast.Error) any { return &v.Subcode }, "nodes send none"),
 	field(func(v *api.Batch) any { return &v.LingerUs }, "only a busy client sets it, and it changes no result"),

@@ -9,9 +9,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
-// MoveEvent moves an event to another shard, with its holds, orders, payments, queue and access codes, and returns its
-// new EventRef. The sale must not be open: see holdfast.EventNotMovable. Requests for the event wait during the move
-// and are then redirected to the new shard, so old EventRefs keep working.
+// MoveEvent migrates an event and all other dates of its show to another shard, with their holds, orders, payments, queues
+// and access codes, and returns the event's new EventRef. No sale may be open: see holdfast.EventNotMovable.
+// Requests for the event wait during the move and are then redirected to the new shard, so old EventRefs keep working.
 //
 // If MoveEvent fails halfway, no data is lost, but the event is unavailable until MoveEvent is called again. Any client
 // may make that call, and concurrent calls are safe.
@@ -19,8 +19,11 @@ func (c *Client) MoveEvent(
 	ctx context.Context, event holdfast.EventRef, to holdfast.ShardID,
 ) (holdfast.EventRef, error) {
 	event, err := c.conn().Resolve(ctx, event)
-	for done := false; err == nil && !done; {
-		done, err = c.continueMove(ctx, &event, to)
+	if err == nil {
+		err = c.moveUntilDone(ctx, &event, to)
+	}
+	if err == nil {
+		err = c.moveOtherDates(ctx, event, to)
 	}
 	if _, refused := err.(*holdfast.Refusal); err != nil && !refused {
 		err = conn.WithOp(opMove, err)
@@ -29,6 +32,30 @@ func (c *Client) MoveEvent(
 }
 
 const opMove = "move event"
+
+func (c *Client) moveUntilDone(ctx context.Context, event *holdfast.EventRef, to holdfast.ShardID) (err error) {
+	for done := false; err == nil && !done; {
+		done, err = c.continueMove(ctx, event, to)
+	}
+	return err
+}
+
+// moveOtherDates tells the directory about the dates that have travelled with an event. It also fetches one that was added
+// to the old shard meanwhile.
+func (c *Client) moveOtherDates(ctx context.Context, event holdfast.EventRef, to holdfast.ShardID) error {
+	listed, err := c.conn().FindEvents(ctx, holdfast.EventFilter{Names: []string{event.ID.String()}})
+	if err != nil || len(listed) == 0 {
+		return err
+	}
+	show := listed[0]
+	dates, err := c.conn().FindEvents(ctx, holdfast.EventFilter{Organization: show.Organization, Show: show.Show})
+	for i := 0; err == nil && i < len(dates); i++ {
+		if date := dates[i]; date.ID != event.ID && date.Organization == show.Organization && date.Show == show.Show {
+			err = c.moveUntilDone(ctx, &date.EventRef, to)
+		}
+	}
+	return err
+}
 
 // continueMove performs the next step of MoveEvent. It completes a move that is already in progress, or else starts
 // moving the event to the given shard.
@@ -45,6 +72,9 @@ func (c *Client) continueMove(
 	case err != nil:
 		return false, err
 	case source.Number != 0 && source.To != event.Shard:
+		if err := c.completeCarrier(ctx, event.Shard, source); err != nil {
+			return false, err
+		}
 		return false, c.completeMove(ctx, *event, source)
 	case event.Shard == to:
 		c.conn().RecordMove(event.ID, to)
@@ -57,6 +87,18 @@ func (c *Client) continueMove(
 	export.Event = event.ID
 	_, err = c.conn().SubmitToShard(ctx, event.Shard, export)
 	return false, err
+}
+
+// completeCarrier completes the move of the date that carries an event, if that is still under way.
+func (c *Client) completeCarrier(ctx context.Context, shard holdfast.ShardID, move query.MoveState) error {
+	if move.With == 0 {
+		return nil
+	}
+	carrier, err := c.readMove(ctx, shard, move.With, 0)
+	if err != nil || len(carrier.Data) == 0 || carrier.To != move.To {
+		return err
+	}
+	return c.completeMove(ctx, holdfast.EventRef{ID: move.With, Shard: shard}, carrier)
 }
 
 func (c *Client) checkMoveTarget(ctx context.Context, source query.MoveState, to holdfast.ShardID) error {

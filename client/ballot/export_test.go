@@ -27,6 +27,7 @@ var Rules = []Rule{
 	{Name: "no_orphans", date: func(d *date) { d.NoOrphans = false }},
 	{Name: "per_order", date: func(d *date) { d.PerOrder = ticketsMax }},
 	{Name: "wheelchairs_per_order", date: func(d *date) { d.WheelchairsPerOrder = ticketsMax }},
+	{Name: "day_reserved", date: func(d *date) { clear(d.DayReserved) }},
 	{Name: "day_room", date: func(d *date) {
 		for i := range d.DayRoom {
 			d.DayRoom[i] = math.MaxInt32

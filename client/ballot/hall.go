@@ -16,6 +16,7 @@ type date struct {
 	AccessiblePool      uint16      `json:"accessible_pool"`
 	WheelchairsPerOrder int         `json:"wheelchairs_per_order"`
 	DayRoom             []int       `json:"day_room"`
+	DayReserved         []int       `json:"day_reserved"`
 	PriceTypes          []priceType `json:"price_types"`
 	Tiers               []tier      `json:"tiers"`
 	Sections            []section   `json:"sections"`
@@ -199,12 +200,15 @@ func (d *date) checkTiers(in *reader) error {
 	if len(d.PriceTypes) == 0 {
 		return in.fail("date.price_types", "there is none")
 	}
-	isNoDay := func(day int) bool { return day < 0 || day >= len(d.DayRoom) }
+	if d.DayReserved == nil { // format 1
+		d.DayReserved = make([]int, len(d.DayRoom))
+	}
+	isNoDay := func(day int) bool { return day < 0 || day >= min(len(d.DayRoom), len(d.DayReserved)) }
 	lacksPrices := func(p priceStep) bool { return len(p.Minor) != len(d.PriceTypes) }
 	for _, t := range d.Tiers {
 		switch {
 		case slices.ContainsFunc(t.Days, isNoDay):
-			return in.fail("date.tiers.days", "tier %.40q uses a day that day_room lacks", t.Name)
+			return in.fail("date.tiers.days", "tier %.40q uses a day that day_room or day_reserved lacks", t.Name)
 		case len(t.Prices) == 0 || t.Prices[len(t.Prices)-1].UntilTaken != 0:
 			return in.fail("date.tiers.prices", "those of tier %.40q must end with one without until_taken", t.Name)
 		case slices.ContainsFunc(t.Prices, lacksPrices):
@@ -241,6 +245,9 @@ func (d *date) take(places []place) {
 		t.Taken++
 		for _, day := range t.Days {
 			d.DayRoom[day]--
+			if p.seat().Pool != 0 {
+				d.DayReserved[day]--
+			}
 		}
 		if i == 0 || p.row != places[i-1].row {
 			p.row.count()

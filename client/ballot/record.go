@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	format      = 1
+	format      = 2
 	digestBytes = sha256.Size
 	// sharedRequestsMax is how many different requests are remembered. The popular ones are among the first.
 	sharedRequestsMax = 1 << 17
@@ -135,8 +135,8 @@ func (s *sealed) readHeader(in *reader) error {
 	h := &s.ballot
 	err := in.read("ballot", h)
 	switch {
-	case h.Format != format && (err == nil || h.Format != 0): // a later format may have unknown fields
-		return in.fail("ballot.format", "it is %d, and this program knows %d", h.Format, format)
+	case (h.Format < 1 || h.Format > format) && (err == nil || h.Format != 0): // a later format may have unknown fields
+		return in.fail("ballot.format", "it is %d, and this program knows 1 to %d", h.Format, format)
 	case err != nil:
 		return err
 	case !isTime(h.ClosesMs) || h.ClosesMs <= h.OpensMs:

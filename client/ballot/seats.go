@@ -113,11 +113,20 @@ func (s *search) isWithinLimits() bool {
 }
 
 func (s *search) daysHaveRoom() bool {
-	used := make([]int, len(s.date.DayRoom))
+	d := s.date
+	used := make([]int, len(d.DayRoom))
+	unreserved := make([]int, len(d.DayRoom))
 	for _, p := range s.picked {
-		for _, day := range s.date.Tiers[p.seat().Tier].Days {
+		for _, day := range d.Tiers[p.seat().Tier].Days {
 			used[day]++
-			if used[day] > s.date.DayRoom[day] {
+			if used[day] > d.DayRoom[day] {
+				return false
+			}
+			if p.seat().Pool != 0 {
+				continue
+			}
+			unreserved[day]++
+			if unreserved[day] > d.DayRoom[day]-d.DayReserved[day] {
 				return false
 			}
 		}

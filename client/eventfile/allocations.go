@@ -18,7 +18,7 @@ type Allocation struct {
 	Name string `yaml:"name,omitempty" jsonschema:"required" example:"sponsor"`
 	// Who sells or uses the seats.
 	Owner string `yaml:"owner,omitempty" example:"ACME"`
-	// When the seats that are left go on general sale.
+	// When the seats that are left go on general sale: a fixed time, or one such as `2d before start`.
 	Release Time `yaml:"release,omitempty" example:"2027-03-01 12:00"`
 	// List of its seats.
 	Seats []AllocationSeats `yaml:"seats,omitempty"`

@@ -7,12 +7,13 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"reflect"
+	"path"
 	"slices"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/input/suggest"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 )
 
@@ -27,54 +28,49 @@ type Date struct {
 	// Identifies this date in addresses and commands. Without it, a date that exists is recognized by its start, and a new
 	// one is named after the show and its start. So write it to change the start.
 	Name string `yaml:"name,omitempty" example:"hamlet-premiere"`
-	// Another place than the show's, with the same seats and time zone.
-	Venue DateVenue `yaml:"venue,omitempty"`
+	// Another venue than the show's. Without `time_zone` or `plan`, it has the show's.
+	Venue Venue `yaml:"venue,omitempty"`
 	// Other prices than the show's, by the names of its tiers. Price types that cost the same as the first follow them.
 	Prices map[string]Price `yaml:"prices,omitempty" example:"{Stalls: '59.00'}"`
 	// List of further seats that are not on public sale on this date.
 	Allocations []DateAllocation `yaml:"allocations,omitempty"`
 }
 
-// DateVenue is where one date takes place.
-type DateVenue struct {
-	// Name of the venue.
-	Name string `yaml:"name,omitempty" example:"Open-air stage"`
-	// Address in one line.
-	Address string `yaml:"address,omitempty" example:"Am Park 2, 10115 Berlin"`
-}
-
 // DateAllocation adds seats to an allocation on one date.
 type DateAllocation struct {
-	// Name of one of the show's allocations.
+	// Name of one of the show's allocations. For a date, `public` puts seats of those on public sale.
 	Name string `yaml:"name,omitempty" jsonschema:"required" example:"sponsor"`
 	// List of the seats, written as in the show's allocations.
 	Seats []AllocationSeats `yaml:"seats,omitempty"`
 }
 
-// DateSpec is what one date of a valid file does not share with the others.
-type DateSpec struct {
-	Name                string // empty if the file gives none
-	Doors, Starts, Ends eventspec.LocalTime
-	Venue               eventspec.Venue        // zero: the show's
-	PricesMinor         map[string]int64       // by the names of tiers
-	Allocations         []eventspec.Allocation // further seats, by the names of the show's allocations
+// Limits of all dates of a file together.
+const (
+	showUnitsMax = 4 * holdfast.UnitsPerEventMax
+	showPartsMax = 8 * eventspec.RowsMax
+)
+
+// Show returns the show of a file that has dates. Each date has a name. It shares memory with f.
+func (f *File) Show() eventspec.Show {
+	named := *f
+	named.Dates = slices.Clone(f.Dates)
+	named.NameNewDates(nil)
+	return eventspec.Show{Spec: f.Spec, Plans: f.Plans, Dates: named.Dates}
+}
+
+// FileOf is the inverse of File.Show.
+func FileOf(show eventspec.Show) File {
+	return File{Spec: show.Spec, Plans: show.Plans, Dates: show.Dates}
 }
 
 // Events returns the events that the file describes: one for each date, or else Spec alone. They share memory with Spec.
-func (f *File) Events() []eventspec.Spec {
+func (f *File) Events() (all []eventspec.Spec) {
 	if len(f.Dates) == 0 {
 		return []eventspec.Spec{f.Spec}
 	}
-	var all []eventspec.Spec
-	for _, d := range f.Dates {
-		s := withPrices(withSeats(f.Spec, d.Allocations), d.PricesMinor)
-		s.Name = cmp.Or(d.Name, f.freeName(d.Starts, nil))
-		s.Details.Show = f.Spec.ShowName()
-		s.Details.Doors = d.Doors
-		s.Details.Starts = d.Starts
-		s.Details.Ends = d.Ends
-		s.Details.Venue = cmp.Or(d.Venue, s.Details.Venue)
-		all = append(all, s)
+	show := f.Show()
+	for i := range show.Dates {
+		all = append(all, show.Event(&show.Dates[i]))
 	}
 	return all
 }
@@ -83,18 +79,19 @@ func (f *File) Events() []eventspec.Spec {
 // that was cancelled has the same start.
 func (f *File) NameNewDates(taken []string) {
 	for i, d := range f.Dates {
-		f.Dates[i].Name = cmp.Or(d.Name, f.freeName(d.Starts, taken))
+		f.Dates[i].Name = cmp.Or(d.Name, f.freeName(&d, taken))
 	}
 }
 
 // freeName returns a name such as hamlet-2027-03-12-1930. It gets a number if it is taken, or belongs to a date of the
 // file that starts at another time by now.
-func (f *File) freeName(starts eventspec.LocalTime, taken []string) string {
+func (f *File) freeName(date *eventspec.Date, taken []string) string {
+	starts := date.Starts
 	show := cmp.Or(asName(f.Spec.ShowName()), f.Spec.Name)
-	at := timezone.In(starts.UnixMs, f.Spec.TimeZone.Name).Format("-2006-01-02-1504")
+	at := timezone.In(starts.UnixMs, cmp.Or(date.TimeZone, f.Spec.TimeZone.Name)).Format("-2006-01-02-1504")
 	for n, suffix := 2, at; ; n++ {
 		name := show[:min(len(show), holdfast.NameBytesMax-len(suffix))] + suffix
-		hasMoved := func(d DateSpec) bool { return d.Name == name && d.Starts.UnixMs != starts.UnixMs }
+		hasMoved := func(d eventspec.Date) bool { return d.Name == name && d.Starts.UnixMs != starts.UnixMs }
 		if !slices.Contains(taken, name) && !slices.ContainsFunc(f.Dates, hasMoved) {
 			return name
 		}
@@ -110,83 +107,6 @@ func asName(show string) string {
 	return show
 }
 
-// withPrices returns a spec in which some tiers have other prices.
-func withPrices(s eventspec.Spec, pricesMinor map[string]int64) eventspec.Spec {
-	if len(pricesMinor) == 0 {
-		return s
-	}
-	s.Tiers = slices.Clone(s.Tiers)
-	s.Prices.Types = slices.Clone(s.Prices.Types)
-	for k := range s.Prices.Types {
-		s.Prices.Types[k].TierMinor = slices.Clone(s.Prices.Types[k].TierMinor)
-	}
-	for i, tier := range s.Tiers {
-		price, differs := pricesMinor[tier.Name]
-		if !differs {
-			continue
-		}
-		s.Tiers[i].PriceMinor = price
-		for _, t := range s.Prices.Types {
-			if i < len(t.TierMinor) && t.TierMinor[i] == tier.PriceMinor {
-				t.TierMinor[i] = price
-			}
-		}
-	}
-	return s
-}
-
-// splitPrices returns the prices that most dates have for each tier, and those of each date that differ from them. Of
-// prices that are equally common, that of the earlier date counts.
-func splitPrices(specs []eventspec.Spec) (usual map[string]int64, own []map[string]int64) {
-	type tierPrice struct {
-		tier  string
-		minor int64
-	}
-	dates := map[tierPrice]int{}
-	usual = map[string]int64{}
-	for _, s := range slices.Backward(specs) {
-		for _, t := range s.Tiers {
-			dates[tierPrice{t.Name, t.PriceMinor}]++
-			if dates[tierPrice{t.Name, t.PriceMinor}] >= dates[tierPrice{t.Name, usual[t.Name]}] {
-				usual[t.Name] = t.PriceMinor
-			}
-		}
-	}
-	own = make([]map[string]int64, len(specs))
-	for i, s := range specs {
-		for _, t := range s.Tiers {
-			if t.PriceMinor == usual[t.Name] {
-				continue
-			}
-			if own[i] == nil {
-				own[i] = map[string]int64{}
-			}
-			own[i][t.Name] = t.PriceMinor
-		}
-	}
-	return usual, own
-}
-
-// withSeats returns a spec whose allocations have further seats.
-func withSeats(s eventspec.Spec, further []eventspec.Allocation) eventspec.Spec {
-	if len(further) == 0 {
-		return s
-	}
-	layout := s.FreshLayout()
-	only := s
-	only.Allocations = make([]eventspec.Allocation, len(s.Allocations))
-	for _, a := range further {
-		if i := slices.IndexFunc(s.Allocations, func(b eventspec.Allocation) bool { return b.Name == a.Name }); i >= 0 {
-			only.Allocations[i].Spans = append(only.Allocations[i].Spans, a.Spans...)
-		}
-	}
-	of := layout.Allocations(&s)
-	for seat, a := range layout.Allocations(&only) {
-		of[seat] = cmp.Or(a, of[seat])
-	}
-	return layout.WithAllocations(of)
-}
-
 // readDates reads the dates into f.dates. What they share gets the times of the first, so that it is an event itself.
 func (f *reader) readDates(in *Event) {
 	if len(in.Dates) > eventspec.DatesMax {
@@ -198,162 +118,149 @@ func (f *reader) readDates(in *Event) {
 			f.addError(key, "a show with dates has its times in each of them")
 		}
 	}
-	for i, d := range in.Dates {
-		field := fmt.Sprintf("dates[%d]", i)
-		out := DateSpec{Name: d.Name, Venue: eventspec.Venue(d.Venue), Doors: f.time(d.Doors, field+".doors"),
-			Starts: f.time(d.Starts, field+".starts"), Ends: f.time(d.Ends, field+".ends")}
-		for _, tier := range slices.Sorted(maps.Keys(d.Prices)) {
-			if out.PricesMinor == nil {
-				out.PricesMinor = map[string]int64{}
-			}
-			f.tierNamed(tier, field+".prices."+tier)
-			out.PricesMinor[tier] = f.price(d.Prices[tier], field+".prices."+tier)
-		}
-		spans := 0
-		for j, a := range d.Allocations {
-			field := fmt.Sprintf("%s.allocations[%d]", field, j)
-			f.allocationNamed(a.Name, field+".name")
-			further := eventspec.Allocation{Name: a.Name}
-			for k := 0; k < len(a.Seats) && spans <= eventspec.SpansMax; k++ {
-				found := f.readSpans(&a.Seats[k], fmt.Sprintf("%s.seats[%d]", field, k))
-				further.Spans = append(further.Spans, found...)
-				spans = spans + len(found)
-			}
-			out.Allocations = append(out.Allocations, further)
-		}
-		if spans > eventspec.SpansMax {
-			f.addError(field+".allocations", "more than %d ranges of seats in all", eventspec.SpansMax)
-		}
-		f.dates = append(f.dates, out)
+	if len(in.Dates) == 0 && len(in.Plans) > 0 {
+		f.addError("plans", "only a show with dates has several seating plans: use sections")
+		return
 	}
+	listed := f.readPlans(in.Plans)
+	for i, d := range in.Dates {
+		f.show.Dates = append(f.show.Dates, f.readDate(in, &d, listed, fmt.Sprintf("dates[%d]", i)))
+	}
+	if len(in.Dates) > 0 {
+		f.spec.Details.Doors = f.show.Dates[0].Doors
+		f.spec.Details.Starts = f.show.Dates[0].Starts
+		f.spec.Details.Ends = f.show.Dates[0].Ends
+		for _, key := range []string{"doors", "starts", "ends"} {
+			f.fileFields[key] = "dates[0]." + key
+		}
+	}
+}
+
+// readDate reads one date. listed has the plans that dates can name; it adds those that it reads from files.
+func (f *reader) readDate(event *Event, in *Date, listed map[string]eventspec.SeatingPlan, field string) eventspec.Date {
+	saved := f.fillSavedVenue(event.Organization, &in.Venue, field+".venue")
+	out := eventspec.Date{Name: in.Name}
+	f.readLinked(&in.Venue, &out.Venue, field+".venue")
+	if out.Venue.Name == "" && out.Venue != (eventspec.Venue{}) {
+		f.addError(field+".venue.name", "another venue needs its name")
+	}
+	zone := f.spec.TimeZone.Name
+	if in.Venue.TimeZone != "" && zone == "" {
+		f.addError("venue.time_zone", "the show needs a time zone too, for the times of its sale")
+	}
+	if in.Venue.TimeZone != "" {
+		zone = f.checkedZone(in.Venue.TimeZone, field+".venue.time_zone")
+		out.TimeZone = zone
+	}
+	out.Doors = f.timeIn(zone, in.Doors, field+".doors")
+	out.Starts = f.timeIn(zone, in.Starts, field+".starts")
+	out.Ends = f.timeIn(zone, in.Ends, field+".ends")
+	for _, tier := range slices.Sorted(maps.Keys(in.Prices)) {
+		at := field + ".prices." + tier
+		f.tierNamed(tier, at)
+		out.Prices = append(out.Prices, eventspec.TierPrice{Tier: tier, PriceMinor: f.price(in.Prices[tier], at)})
+	}
+
+	plan, known := listed[in.Venue.Plan]
+	switch {
+	case saved != nil:
+		plan = f.copyPlan(saved, field+".venue")
+		plan.Name = SavedPlanName(in.Venue.Name, plan.Name)
+	case in.Venue.Saved != "" || in.Venue.Plan == "":
+		plan = eventspec.SeatingPlan{Sections: f.spec.Sections}
+	case !known && path.Ext(in.Venue.Plan) == "":
+		f.addError(field+".venue.plan", "there is no seating plan %q%s", in.Venue.Plan,
+			suggest.DidYouMean(in.Venue.Plan, slices.Sorted(maps.Keys(listed))))
+	case !known && len(f.errs) == 0:
+		plan = f.readPlanIn(in.Venue.Plan, field+".venue.plan")
+		f.countSeats(&plan, field+".venue.plan")
+		listed[in.Venue.Plan] = plan
+	}
+	if plan.Name != "" {
+		out.Plan = f.show.AddPlan(plan)
+		f.fileFields[fmt.Sprintf("plans[%d]", len(f.show.Plans)-1)] = field + ".venue.plan"
+	}
+	part := f.partAt(field, plan.Sections)
+	out.Allocations = part.readSeatsOfAllocations(in.Allocations)
+	f.errs = append(f.errs, part.errs...)
+	return out
+}
+
+// SavedPlanName returns what a show calls its copy of a saved venue's plan.
+func SavedPlanName(venue, plan string) string {
+	return fmt.Sprintf("%.*s: %s", eventspec.DetailMax-holdfast.LabelMax-len(": "), venue, plan)
 }
 
 // checkDates validates each date as an event. What they share must be valid.
 func (f *reader) checkDates() {
-	if len(f.dates) == 0 {
+	if len(f.show.Dates) == 0 {
 		return
 	}
-	if units := f.spec.Units() * len(f.dates); units > 4*holdfast.UnitsPerEventMax {
-		f.addError("dates", "%d seats on all dates together, at most %d", units, 4*holdfast.UnitsPerEventMax)
-		return
-	}
+	f.show.Spec = f.spec
+	show := new(FileOf(f.show)).Show()
 	names := map[string]bool{}
-	for i, s := range (&File{Spec: f.spec, Dates: f.dates}).Events() {
-		field := fmt.Sprintf("dates[%d]", i)
-		if invalid, ok := s.ValidateNew().(*holdfast.Error); ok {
-			f.addError(field+"."+invalid.Field, "%s", invalid.Message)
-		} else if names[s.Name] && f.dates[i].Name == "" {
-			f.addError(field+".starts", "another date starts at the same time")
-		} else if names[s.Name] {
-			f.addError(field+".name", "another date has the name %q", s.Name)
+	for i, d := range show.Dates {
+		if names[d.Name] && f.show.Dates[i].Name == "" {
+			f.addError(fmt.Sprintf("dates[%d].starts", i), "another date starts at the same time: give one of them a name")
+			return
 		}
-		names[s.Name] = true
+		names[d.Name] = true
 	}
-	f.spec.Details.Doors = f.dates[0].Doors
-	f.spec.Details.Starts = f.dates[0].Starts
-	f.spec.Details.Ends = f.dates[0].Ends
+	if invalid, ok := show.ValidateParts().(*holdfast.Error); ok {
+		f.addSpecError(invalid)
+		return
+	}
+	units := 0
+	for i := range show.Dates {
+		units += new(show.SharedOn(&show.Dates[i])).Units()
+	}
+	if units > showUnitsMax {
+		f.addError("dates", "%d seats on all dates together, at most %d", units, showUnitsMax)
+		return
+	}
+	for i := range show.Dates {
+		if invalid, ok := new(show.Event(&show.Dates[i])).ValidateNew().(*holdfast.Error); ok {
+			f.addError(fmt.Sprintf("dates[%d].%s", i, invalid.Field), "%s", withField(invalid))
+		}
+	}
+}
+
+// withField returns the message of a date's error. It names the field if that is one of the show's.
+func withField(e *holdfast.Error) string {
+	if strings.Contains(e.Field, "[") {
+		return "on this date, " + e.Field + ": " + e.Message
+	}
+	return e.Message
 }
 
 // Describe is like the function Describe, and includes the dates.
 func (f *File) Describe() Event {
 	out := Describe(&f.Spec)
 	out.SkipDefaults = f.SkipDefaults
-	shared := f.Spec.WithoutRemoved()
+	if len(f.Dates) == 0 {
+		return out
+	}
+	out.Doors = ""
+	out.Starts = ""
+	out.Ends = ""
+	show := eventspec.Show{Spec: f.Spec.WithoutRemoved(), Plans: f.Plans}
+	for i := range f.Plans {
+		out.Plans = append(out.Plans, DescribePlan(&f.Plans[i], show.Spec.Tiers))
+	}
 	for _, d := range f.Dates {
-		out.Doors = ""
-		out.Starts = ""
-		out.Ends = ""
-		date := Date{Name: d.Name, Venue: DateVenue(d.Venue), Doors: formatTime(d.Doors), Starts: formatTime(d.Starts),
-			Ends: formatTime(d.Ends)}
-		for tier, minor := range d.PricesMinor {
+		date := Date{Name: d.Name, Doors: formatTime(d.Doors), Starts: formatTime(d.Starts), Ends: formatTime(d.Ends),
+			Venue: Venue{TimeZone: d.TimeZone, Plan: d.Plan}}
+		formatLinked(&date.Venue, &d.Venue, f.Spec.Currency)
+		for _, own := range d.Prices {
 			if date.Prices == nil {
 				date.Prices = map[string]Price{}
 			}
-			date.Prices[tier] = formatMinor(minor, shared.Currency)
+			date.Prices[own.Tier] = formatMinor(own.PriceMinor, f.Spec.Currency)
 		}
-		for _, a := range d.Allocations {
-			date.Allocations = append(date.Allocations, DateAllocation{
-				Name:  a.Name,
-				Seats: formatSpans(&shared, a.Spans),
-			})
+		if len(d.Allocations) > 0 {
+			date.Allocations = formatSeatsOfAllocations(new(show.SharedOn(&d)), d.Allocations)
 		}
 		out.Dates = append(out.Dates, date)
 	}
 	return out
-}
-
-// ShowOf returns the file that describes these dates of one show, at least one. ok is false if they differ in more than
-// a file can say of each date.
-func ShowOf(dates []eventspec.Spec) (f File, ok bool) {
-	written := make([]eventspec.Spec, len(dates))
-	venues := map[eventspec.Venue]int{}
-	for i := range dates {
-		written[i] = dates[i].WithoutRemoved()
-		venues[dates[i].Details.Venue]++
-	}
-	shared, further := splitAllocations(written)
-	usualPrices, ownPrices := splitPrices(written)
-	shared = withPrices(shared, usualPrices)
-	for i, s := range written {
-		if d := &s.Details; venues[d.Venue] > venues[shared.Details.Venue] {
-			shared.Details.Venue = d.Venue
-		}
-		f.Dates = append(f.Dates, DateSpec{Name: s.Name, Doors: s.Details.Doors, Starts: s.Details.Starts,
-			Ends: s.Details.Ends, Venue: s.Details.Venue, PricesMinor: ownPrices[i], Allocations: further[i]})
-	}
-	for i := range f.Dates {
-		if f.Dates[i].Venue == shared.Details.Venue {
-			f.Dates[i].Venue = eventspec.Venue{}
-		}
-	}
-	if show := asName(shared.ShowName()); show != "" {
-		shared.Name = show
-		shared.Details.Show = ""
-	}
-	f.Spec = shared
-	for i, s := range f.Events() {
-		// A date that was on sale during an edit may list its parts in another order than one that was added later.
-		want := Describe(&dates[i])
-		if !s.Details.Starts.IsSet() ||
-			!reflect.DeepEqual(Describe(&s), want) && !reflect.DeepEqual(Describe(new(s.MergedInto(&dates[i]))), want) {
-			return File{}, false
-		}
-	}
-	return f, true
-}
-
-// splitAllocations returns the first spec with only the allocated seats that all specs have, and the others of each.
-func splitAllocations(specs []eventspec.Spec) (shared eventspec.Spec, further [][]eventspec.Allocation) {
-	further = make([][]eventspec.Allocation, len(specs))
-	first := &specs[0]
-	differs := func(s eventspec.Spec) bool { return !eventspec.Equal(s.Allocations, first.Allocations) }
-	otherHall := func(s eventspec.Spec) bool {
-		return !eventspec.Equal(s.Sections, first.Sections) || len(s.Allocations) != len(first.Allocations)
-	}
-	if !slices.ContainsFunc(specs, differs) || slices.ContainsFunc(specs, otherHall) {
-		return *first, further
-	}
-	layout := first.FreshLayout()
-	common := layout.Allocations(first)
-	for i := range specs {
-		for seat, a := range layout.Allocations(&specs[i]) {
-			if a != common[seat] {
-				common[seat] = holdfast.Public
-			}
-		}
-	}
-	for i := range specs {
-		own := layout.Allocations(&specs[i])
-		for seat := range own {
-			if own[seat] == common[seat] {
-				own[seat] = holdfast.Public
-			}
-		}
-		for _, a := range layout.WithAllocations(own).Allocations {
-			if len(a.Spans) > 0 {
-				further[i] = append(further[i], eventspec.Allocation{Name: a.Name, Spans: a.Spans})
-			}
-		}
-	}
-	return layout.WithAllocations(common), further
 }

@@ -36,17 +36,12 @@ func TestAShowsFileHasAnEventForEachDate(t *testing.T) {
 		t.Errorf("got  %s\nwant %s", strings.Join(got, ", "), want)
 	}
 
-	back, ok := ShowOf(dates)
-	text, err := back.Format()
-	if !ok || err != nil {
+	text, err := new(FileOf(f.Show())).Format()
+	if err != nil {
 		t.Fatalf("the dates have no file: %v", err)
 	}
 	if f, err = Parse("export", text); err != nil || !eventspec.Equal(f.Events(), dates) {
 		t.Errorf("the export describes other events (%v):\n%s", err, text)
-	}
-	dates[1].Title = "Hamlet, sung"
-	if _, ok := ShowOf(dates); ok {
-		t.Error("one file describes dates that have different titles")
 	}
 }
 
@@ -74,7 +69,7 @@ func TestADateHasItsOwnPrices(t *testing.T) {
 	if premiere, next := dates[0].Tiers[0].PriceMinor, dates[1].Tiers[0].PriceMinor; premiere != 25_00 || next != 10_00 {
 		t.Errorf("the premiere costs %d, and the next date %d", premiere, next)
 	}
-	if back, ok := ShowOf(dates); !ok || back.Spec.Tiers[0].PriceMinor != 10_00 || !eventspec.Equal(back.Events(), dates) {
+	if back, err := f.Describe().Build(); err != nil || back.Spec.Tiers[0].PriceMinor != 10_00 || !eventspec.Equal(back.Events(), dates) {
 		t.Errorf("the export describes other events: %+v", back)
 	}
 }

@@ -31,20 +31,45 @@ type Entrance struct {
 	Admits []string `yaml:"admits,omitempty" example:"[Parking]"`
 }
 
-// readDays needs the tiers and the extras. An event that has days need not have times of its own.
+// AllDays in a ticket's list of days makes it a pass for every day, also for those that are added later.
+const AllDays = "all"
+
+func (f *reader) readTierDays(tiers []Tier) {
+	for i, t := range tiers {
+		field := fmt.Sprintf("tiers[%d].days", i)
+		switch {
+		case t.Days != nil && len(t.Days) == 0:
+			f.addError(field, "name its days, or write [%s]", AllDays)
+		case !slices.Contains(t.Days, AllDays):
+			f.spec.Tiers[i].Days = f.daysNamed(t.Days, field)
+		case len(t.Days) > 1:
+			f.addError(field, "choose either all days or some of them")
+		}
+	}
+}
+
+// ticketDays is the inverse of readTierDays.
+func ticketDays(s *eventspec.Spec, days holdfast.DaySet) []string {
+	if days == 0 && len(s.Days) > 0 {
+		return []string{AllDays}
+	}
+	return dayNames(s, days)
+}
+
+// readDays needs the tiers and the extras.
 func (f *reader) readDays(in *Event) {
 	s := &f.spec
 	if len(in.Days) > 0 && len(in.Dates) > 0 {
 		f.addError("days", "a show with dates cannot have days: make each festival an event of its own, for example by copying it")
 	}
-	if len(s.Days) > 0 && in.Starts == "" && in.Ends == "" {
-		s.Details.Starts = s.Days[0].Starts
+	if len(s.Days) > 0 && in.Starts != "" && s.Details.Starts.UnixMs != s.Days[0].Starts.UnixMs {
+		f.addError("starts", "a festival starts with its first day: leave this out")
 	}
-	if len(s.Days) > 0 && in.Ends == "" {
-		s.Details.Ends = s.Days[len(s.Days)-1].Ends
+	if len(s.Days) > 0 && in.Ends != "" && s.Details.Ends.UnixMs != s.Days[len(s.Days)-1].Ends.UnixMs {
+		f.addError("ends", "a festival ends with its last day: leave this out")
 	}
-	for i, t := range in.Tiers {
-		s.Tiers[i].Days = f.daysNamed(t.Days, fmt.Sprintf("tiers[%d].days", i))
+	if i := slices.IndexFunc(in.Days, func(day Day) bool { return day.Name == AllDays }); i >= 0 {
+		f.addError(fmt.Sprintf("days[%d].name", i), "%q stands for all days: choose another name", AllDays)
 	}
 	for i, x := range in.Extras {
 		s.Tiers[len(s.Tiers)-len(in.Extras)+i].Days = f.daysNamed(x.Days, fmt.Sprintf("extras[%d].days", i))

@@ -25,15 +25,21 @@ import (
 
 // Venue is where the event takes place.
 type Venue struct {
+	// Slug of one of the organization's saved venues. The event gets a copy of its name, city, address, time zone and
+	// seating plan, apart from what this file gives.
+	Saved string `yaml:"saved,omitempty" example:"stadttheater"`
 	// Name of the venue.
 	Name string `yaml:"name,omitempty" example:"Stadttheater"`
+	// The city, by which fans tell the dates of a tour apart.
+	City string `yaml:"city,omitempty" example:"Berlin"`
 	// Address in one line, as a map finds it.
 	Address string `yaml:"address,omitempty" example:"Theaterplatz 1, 10115 Berlin, Germany"`
-	// IANA time zone of the venue. All times in this file without an offset are local times of this zone. If its rules
-	// change, `holdfast event plan` shows which times move.
+	// IANA time zone of the venue. Times without an offset are local times of this zone: those of a date of the date's, and
+	// all others of the show's. If its rules change, `holdfast event plan` shows which times move.
 	TimeZone string `yaml:"time_zone,omitempty" example:"Europe/Berlin"`
-	// File with `sections` and `shapes`, which many events can share. Its name is relative to this file. Its tiers
-	// need a price here. `holdfast venue import` writes it from plans of other programs.
+	// The seating plan, whose tiers need a price here. With `saved`, the name of one of that venue's plans; the default is
+	// its first. For a date, the name of one of `plans`. Or a file with `sections` and `shapes`, relative to this one,
+	// as `holdfast venue import` writes it.
 	Plan string `yaml:"plan,omitempty" example:"stadttheater.yaml"`
 }
 
@@ -98,11 +104,16 @@ func (f *reader) readTimeZone(name string) {
 	if name == "" {
 		return
 	}
+	f.spec.TimeZone = eventspec.TimeZone{Name: f.checkedZone(name, "venue.time_zone"), Release: timezone.Release()}
+}
+
+// checkedZone returns the name of a time zone. For an unknown one it returns UTC, or every time would report an error too.
+func (f *reader) checkedZone(name, field string) string {
 	if _, err := timezone.Load(name); err != nil {
-		f.addError("venue.time_zone", "%v%s", err, suggest.DidYouMean(name, timezone.Names()))
-		name = "UTC" // continue with UTC; otherwise every time field would report an error too
+		f.addError(field, "%v%s", err, suggest.DidYouMean(name, timezone.Names()))
+		return "UTC"
 	}
-	f.spec.TimeZone = eventspec.TimeZone{Name: name, Release: timezone.Release()}
+	return name
 }
 
 const pictureSideMax = 6000 // maximum width and height, in pixels
@@ -138,10 +149,10 @@ func (f *reader) readPicture(in *Picture) (p eventspec.Picture, err error) {
 // readReferencedFile reads a file that the event file refers to, such as a picture. name is relative to the event
 // file's folder.
 func (f *reader) readReferencedFile(name string, bytesMax int64) ([]byte, error) {
-	if f.folder == nil {
+	if f.sources.Folder == nil {
 		return nil, fmt.Errorf("%s: files can be used only beside an event file in a folder", name)
 	}
-	info, err := fs.Stat(f.folder, name)
+	info, err := fs.Stat(f.sources.Folder, name)
 	if err != nil {
 		return nil, fmt.Errorf("%w; the name is relative to the event file, without .. and without a / at the start",
 			err)
@@ -149,7 +160,7 @@ func (f *reader) readReferencedFile(name string, bytesMax int64) ([]byte, error)
 	if info.Size() > bytesMax {
 		return nil, fmt.Errorf("%s has %d KiB, at most %d", name, info.Size()>>10, bytesMax>>10)
 	}
-	return fs.ReadFile(f.folder, name)
+	return fs.ReadFile(f.sources.Folder, name)
 }
 
 func formatDetails(out *Event, s *eventspec.Spec) {

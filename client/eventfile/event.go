@@ -19,8 +19,8 @@ type Event struct {
 	// The organization that owns the event: its users may see and change it. Without one, only operators may. It
 	// cannot be changed.
 	Organization string `yaml:"organization,omitempty" example:"stadttheater"`
-	// An organization's events with the same show are its dates. Write it only for dates that have files of their own,
-	// such as those of a tour. Without it, the show is `name`. It cannot be changed.
+	// An organization's events with the same show are its dates. Write it only for a date that has a file of its own,
+	// such as one with its own on-sale. Without it, the show is `name`. It cannot be changed.
 	Show string `yaml:"show,omitempty" example:"hamlet"`
 	// What buyers read about the show. Markdown with paragraphs, headings, lists, emphasis and links; no pictures and
 	// no HTML.
@@ -41,8 +41,9 @@ type Event struct {
 	// List of the dates of a show, instead of `doors`, `starts` and `ends`. Each is an event with seats and a sale of its
 	// own, and the rest of this file describes them all. They share codes, limits per person and one waiting room.
 	Dates []Date `yaml:"dates,omitempty"`
-	// List of the days of a festival, in order. A ticket enters once on each of its days. Without `starts` and `ends`, the
-	// event lasts from its first day to its last.
+	// List of the seating plans that dates have instead of `sections`. A date names one in `venue.plan`.
+	Plans []DatePlan `yaml:"plans,omitempty"`
+	// List of the days of a festival, in order, instead of `starts` and `ends`. A ticket enters once on each of its days.
 	Days []Day `yaml:"days,omitempty" max:"DaysMax"`
 	// Who performs.
 	Performers []string `yaml:"performers,omitempty" example:"[Ensemble]"`
@@ -76,7 +77,9 @@ type Event struct {
 	// List of prices for different people, such as adult and child. Buyers choose one for each seat. The first type is
 	// the default. Without this list each tier has one price.
 	PriceTypes []PriceType `yaml:"price_types,omitempty"`
-	// List of price categories.
+	// Show buyers exactly how many tickets are left, on the pages and in their API. Without it, they learn only whether few are.
+	ShowStock bool `yaml:"show_stock,omitempty"`
+	// List of price categories. One with a `quantity` is a ticket type.
 	Tiers []Tier `yaml:"tiers" jsonschema:"required"`
 	// List of the parts of the venue, unless `venue.plan` has them. Each has rows of numbered seats, or is general
 	// admission.
@@ -131,8 +134,11 @@ type Tier struct {
 	Name string `yaml:"name,omitempty" jsonschema:"required" example:"Stalls"`
 	// One line about it, which buyers read if the event has no numbered seats.
 	Description string `yaml:"description,omitempty" example:"Entry on all three days"`
-	// The days that its tickets are for. Each takes one place on each of them.
-	Days []string `yaml:"days,omitempty" default:"all days" example:"[Saturday, Sunday]"`
+	// The days that its tickets are for, or `[all]`. Each ticket counts against the capacity of each of them.
+	Days []string `yaml:"days,omitempty" default:"[all]" example:"[Saturday, Sunday]"`
+	// How many tickets there are, for a ticket type without seats. It then needs no section. At a festival whose days have a
+	// capacity, leave it out to sell as many as the days allow.
+	Quantity uint32 `yaml:"quantity,omitempty" max:"UnitsPerEventMax" example:"500"`
 	// Price of a seat with all decimals of the currency, or none.
 	Price Price `yaml:"price,omitempty" or:"price_minor" example:"49.00"`
 	// The price in the smallest unit of the currency, instead of `price`.
@@ -149,6 +155,8 @@ type Tier struct {
 func (f *reader) readEvent(in *Event) {
 	s := &f.spec
 	s.Currency = holdfast.Currency(in.Currency)
+	s.HideStock = !in.ShowStock
+	saved := f.fillSavedVenue(in.Organization, &in.Venue, "venue")
 	f.readTimeZone(in.Venue.TimeZone)
 	f.readLinked(in, s, "")
 	f.readDetails(in)
@@ -158,8 +166,10 @@ func (f *reader) readEvent(in *Event) {
 		f.readTier(t, fmt.Sprintf("tiers[%d]", i))
 	}
 	f.readPrices(in.Tiers)
-	f.readVenuePlan(in.Venue.Plan)
+	f.readTierDays(in.Tiers)
+	f.readVenuePlan(in, saved)
 	f.readSections(in.Sections)
+	f.readQuantities(in.Tiers)
 	f.readShapes(in.Shapes)
 	f.readAllocations(in.Allocations)
 	f.readAccessible(in.Accessible)
@@ -170,6 +180,7 @@ func (f *reader) readEvent(in *Event) {
 	f.readDays(in)
 	f.readCheckout(in.Checkout)
 	f.readDates(in)
+	s.ResolveTimes()
 	f.skipDefaults = f.readSkipDefaults(in.SkipDefaults)
 }
 
@@ -185,9 +196,14 @@ func Describe(spec *eventspec.Spec) Event {
 		Allocations: formatAllocations(s),
 		Extras:      formatExtras(s),
 		Entrances:   formatEntrances(s),
+		ShowStock:   !s.HideStock,
 	}
 	formatLinked(&out, s, s.Currency)
 	formatDetails(&out, s)
+	if len(s.Days) > 0 {
+		out.Starts = ""
+		out.Ends = ""
+	}
 	formatQueue(&out, s)
 	formatPhases(out.Phases, s)
 	formatCheckout(out.Checkout, &s.PaymentRules)
@@ -200,10 +216,11 @@ func Describe(spec *eventspec.Spec) Event {
 	for i := range s.Tiers {
 		if !s.Tiers[i].Extra {
 			tier := formatTier(s, i)
-			tier.Days = dayNames(s, s.Tiers[i].Days)
+			tier.Days = ticketDays(s, s.Tiers[i].Days)
 			out.Tiers = append(out.Tiers, tier)
 		}
 	}
+	formatQuantities(&out, s)
 	return out
 }
 

@@ -65,7 +65,7 @@ func linksOf(file, spec any) []link {
 		return []link{{&f.Name, &s.Name}, {&f.Starts, &s.Starts}, {&f.Ends, &s.Ends}, {&f.Capacity, &s.Capacity}}
 	case *Venue:
 		s := spec.(*eventspec.Venue)
-		return []link{{&f.Name, &s.Name}, {&f.Address, &s.Address}}
+		return []link{{&f.Name, &s.Name}, {&f.City, &s.City}, {&f.Address, &s.Address}}
 	case *Contact:
 		s := spec.(*eventspec.Contact)
 		return []link{{&f.Name, &s.Name}, {&f.Mail, &s.Mail}}

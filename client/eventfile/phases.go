@@ -20,9 +20,9 @@ import (
 type Phase struct {
 	// What buyers read.
 	Name string `yaml:"name,omitempty" jsonschema:"required" example:"Members' presale"`
-	// When the sale opens for this phase.
+	// When the sale opens for this phase: a fixed time, or one that moves with the date, such as `30d before start`.
 	Opens Time `yaml:"opens,omitempty" jsonschema:"required" example:"2027-01-12 10:00"`
-	// When it closes. Without it, when the next phase or its waiting room opens.
+	// When it closes, such as `1h before start`. Without it, when the next phase or its waiting room opens.
 	Closes Time `yaml:"closes,omitempty" example:"2027-01-14 22:00"`
 	// Who may buy: `everyone`, `codes` for buyers with an access code (see `holdfast code`), or a list of mail
 	// addresses. For a list, set the queue's `identity: link`.

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // This file reads and writes the details of a seating plan: accessible seats, per-seat tiers, and positions on the map.
@@ -31,8 +30,6 @@ type Accessible struct {
 	PerOrder uint8 `yaml:"per_order,omitempty" max:"UnitsPerHoldMax" default:"SpacesPerOrderDefault" example:"1"`
 }
 
-const accessibleName = "accessible"
-
 // planRow builds a row from the file's description of its seats. The caller sets the row's label.
 func (f *reader) planRow(in *Row, field string) eventspec.Row {
 	row, ok := f.plainRow(in.Seats, field+".seats")
@@ -44,7 +41,7 @@ func (f *reader) planRow(in *Row, field string) eventspec.Row {
 		}
 		row = eventspec.NewRow("", eventspec.TierRef{}, seats)
 	}
-	if in.Wheelchair != "" || in.Companion != "" || len(in.SeatTiers) > 0 {
+	if in.Wheelchair != "" || in.Companion != "" || in.RestrictedView != "" || len(in.SeatTiers) > 0 {
 		seats := row.SeatList()
 		change := func(labels Labels, name string, set func(*eventspec.Seat)) {
 			if labels == "" {
@@ -64,6 +61,7 @@ func (f *reader) planRow(in *Row, field string) eventspec.Row {
 		}
 		change(in.Wheelchair, "wheelchair", func(s *eventspec.Seat) { s.Access = eventspec.WheelchairSpace })
 		change(in.Companion, "companion", func(s *eventspec.Seat) { s.Access = eventspec.CompanionSeat })
+		change(in.RestrictedView, "restricted_view", func(s *eventspec.Seat) { s.RestrictedView = true })
 		for name, labels := range in.SeatTiers {
 			tier := f.tierNamed(name, field+".seat_tiers")
 			change(labels, "seat_tiers", func(s *eventspec.Seat) { s.Tier = eventspec.TierOf(tier) })
@@ -151,7 +149,7 @@ func formatShapes(in []eventspec.Shape) (out []Shape) {
 // readAccessible keeps wheelchair spaces and companion seats out of the public sale, by putting them into an allocation
 // (a reserved group of seats). It becomes the event's first allocation.
 func (f *reader) readAccessible(in *Accessible) {
-	spans := accessibleSpans(&f.spec)
+	spans := f.spec.AccessibleSpans()
 	if len(spans) == 0 {
 		if in != nil {
 			f.addError("accessible", "no row has wheelchair spaces")
@@ -159,30 +157,5 @@ func (f *reader) readAccessible(in *Accessible) {
 		return
 	}
 	f.spec.Accessible.Allocation = 1
-	f.spec.Allocations = append([]eventspec.Allocation{{Name: accessibleName, Spans: spans}}, f.spec.Allocations...)
-}
-
-func accessibleSpans(s *eventspec.Spec) (spans []eventspec.Span) {
-	for i := range s.Sections {
-		for j := range s.Sections[i].Rows {
-			first := uint32(0)
-			for _, run := range s.Sections[i].Rows[j].Runs {
-				end := first + uint32(run.Seats)
-				n := len(spans)
-				if run.Access == eventspec.OrdinarySeat {
-				} else if n > 0 && int(spans[n-1].Section) == i && int(spans[n-1].Row) == j && spans[n-1].Last+1 == first {
-					spans[n-1].Last = end - 1
-				} else {
-					spans = append(spans, eventspec.Span{
-						Section: holdfast.SectionIndex(i),
-						Row:     uint16(j),
-						First:   first,
-						Last:    end - 1,
-					})
-				}
-				first = end
-			}
-		}
-	}
-	return spans
+	f.spec.Allocations = append([]eventspec.Allocation{{Name: eventspec.AccessibleName, Spans: spans}}, f.spec.Allocations...)
 }

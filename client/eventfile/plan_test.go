@@ -142,7 +142,7 @@ func TestTheatreOfTheDocs(t *testing.T) {
 		) {
 		t.Errorf("%d seats; the last row of the stalls: %s", n, labels(last))
 	}
-	if spans := accessibleSpans(&plan.Spec); len(spans) != 2 || spans[0].Last != 3 || spans[1].First != 32 {
+	if spans := plan.Spec.AccessibleSpans(); len(spans) != 2 || spans[0].Last != 3 || spans[1].First != 32 {
 		t.Errorf("accessible seats %+v", spans)
 	}
 }

@@ -1,6 +1,7 @@
 package eventfile
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -98,24 +99,15 @@ func readPlanFile(name string, text []byte, tiers []eventspec.Tier) (*reader, *p
 	return f, in
 }
 
-// readVenuePlan loads the sections and shapes from the seating plan file named in venue.plan, if any.
-func (f *reader) readVenuePlan(name string) {
-	if name == "" {
-		return
+// Format is the inverse of ParsePlan.
+func (p *Plan) Format() ([]byte, error) {
+	out := planFile{Name: p.Name, Sections: formatSections(&p.Spec), Shapes: formatShapes(p.Spec.Shapes), Pretix: p.Pretix}
+	for _, t := range p.Spec.Tiers {
+		out.Tiers = append(out.Tiers, t.Name)
 	}
-	text, err := f.readReferencedFile(name, PlanBytesMax)
-	if err != nil {
-		f.addError("venue.plan", "%v", err)
-		return
-	}
-	plan, _ := readPlanFile(name, text, f.spec.Tiers)
-	f.errs = append(f.errs, plan.errs...)
-	f.spec.Sections = plan.spec.Sections
-	f.spec.Shapes = plan.spec.Shapes
-	for i := range f.spec.Sections {
-		f.fileFields[fmt.Sprintf("sections[%d]", i)] = "venue.plan"
-	}
-	f.fileFields["shapes"] = "venue.plan"
+	var text bytes.Buffer
+	err := NewPlanWriter(&text).encode(out)
+	return text.Bytes(), err
 }
 
 // PlanWriter writes the file of a seating plan section by section, so that the whole plan never has to be in memory.

@@ -30,7 +30,7 @@ type PriceStep struct {
 	Price Price `yaml:"price,omitempty" jsonschema:"required" example:"39.00"`
 	// Prices of the other price types, as in the tier.
 	Prices map[string]Price `yaml:"prices,omitempty" example:"{child: '15.00'}"`
-	// When the step ends.
+	// When the step ends: a fixed time, or one such as `14d before start`.
 	Until Time `yaml:"until,omitempty" jsonschema:"anyof_required=until" example:"2027-01-31 23:59"`
 	// The step ends when this many seats of the tier are reserved or sold. In the order that reaches the number,
 	// further seats have the next price.

@@ -72,6 +72,9 @@ func (f *reader) readQueue(in *Queue) {
 	opens := f.time(in.Opens, "queue.opens")
 	draw := f.time(in.Draw, "queue.draw")
 	sale := f.time(in.Sale, "queue.sale")
+	if opens.Relative || draw.Relative || sale.Relative {
+		f.addError("queue", "its times cannot be relative to the start: use a phase with a waiting room")
+	}
 	q.OpensMs = opens.UnixMs
 	q.DrawMs = draw.UnixMs
 	q.SaleMs = sale.UnixMs

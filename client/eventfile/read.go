@@ -74,11 +74,16 @@ type reader struct {
 	root       *yaml.Node
 	valueCount int // number of values read so far
 	tooLarge   bool
-	folder     fs.FS // where referenced files are read from; nil if there is no such folder
+	within     string // path of the part that this reader is for, which begins the fields of its errors; usually empty
+	sources    Sources
 	spec       eventspec.Spec
-	dates      []DateSpec
+	show       eventspec.Show // its dates and plans
 	picture    []byte
 	errs       []*FieldError
+
+	savedVenues          map[[2]string]savedVenue // by slug and plan
+	usesSavedVenues      bool
+	planUnits, planParts int // of the dates' plans together
 	// skipDefaults becomes File.SkipDefaults.
 	skipDefaults []string
 	// fileFields maps the spec's field paths to paths in the file, so that errors point to the right line. The paths can
@@ -90,10 +95,19 @@ type reader struct {
 type File struct {
 	// Spec is the event. If there are Dates, it is what they share, and is not applied itself: see Events.
 	Spec    eventspec.Spec
-	Dates   []DateSpec
-	Picture []byte // nil if there is no picture, or the file refers to it only by hash
+	Dates   []eventspec.Date        // a date has no name if the file gives none
+	Plans   []eventspec.SeatingPlan // those that the dates name
+	Picture []byte                  // nil if there is no picture, or the file refers to it only by hash
 	// SkipDefaults names the parts that FillDefaults leaves empty.
 	SkipDefaults []string
+	// UsesSavedVenues is true if a venue was copied from a saved one while the file was read.
+	UsesSavedVenues bool
+}
+
+// Sources has what a file can refer to. Either field may be nil.
+type Sources struct {
+	Folder fs.FS // images, descriptions and seating plans
+	Venues SavedVenues
 }
 
 // Load reads an event file, and the files beside it that it refers to: a picture, a description or a seating plan.
@@ -123,6 +137,11 @@ func Parse(name string, text []byte) (File, error) { return ParseIn(nil, name, t
 
 // ParseIn is like Parse, but reads the files that text refers to from folder.
 func ParseIn(folder fs.FS, name string, text []byte) (File, error) {
+	return Sources{Folder: folder}.Parse(name, text)
+}
+
+// Parse is like the function Parse, for a file that may refer to the sources.
+func (s Sources) Parse(name string, text []byte) (File, error) {
 	if len(text) > BytesMax {
 		return File{}, invalidFile(fmt.Errorf("%s: %d bytes, at most %d", name, len(text), BytesMax))
 	}
@@ -133,7 +152,7 @@ func ParseIn(folder fs.FS, name string, text []byte) (File, error) {
 	if len(doc.Content) == 0 {
 		return File{}, invalidFile(fmt.Errorf("%s: the file is empty", name))
 	}
-	return readFile(folder, name, doc.Content[0])
+	return readFile(s, name, doc.Content[0])
 }
 
 // LooksLikeEvent tells an event file from other YAML files, such as seating plans. It is enough that the text has one
@@ -167,12 +186,12 @@ func (e Event) BuildIn(folder fs.FS) (File, error) {
 	if err := root.Encode(e); err != nil {
 		return File{}, invalidFile(err)
 	}
-	return readFile(folder, "", &root)
+	return readFile(Sources{Folder: folder}, "", &root)
 }
 
 // readFile checks and converts a YAML document. name is empty if the document comes from no file.
-func readFile(folder fs.FS, name string, root *yaml.Node) (File, error) {
-	f := &reader{name: name, folder: folder, root: root, fileFields: map[string]string{}}
+func readFile(sources Sources, name string, root *yaml.Node) (File, error) {
+	f := &reader{name: name, sources: sources, root: root, fileFields: map[string]string{}, savedVenues: map[[2]string]savedVenue{}}
 	f.checkSchema(schemaURL)
 	if len(f.errs) == 0 {
 		var in Event
@@ -190,7 +209,8 @@ func readFile(folder fs.FS, name string, root *yaml.Node) (File, error) {
 	if len(f.errs) > 0 {
 		return File{}, invalidFile(f.errors())
 	}
-	return File{Spec: f.spec, Dates: f.dates, Picture: f.picture, SkipDefaults: f.skipDefaults}, nil
+	return File{Spec: f.spec, Dates: f.show.Dates, Plans: f.show.Plans, Picture: f.picture, SkipDefaults: f.skipDefaults,
+		UsesSavedVenues: f.usesSavedVenues}, nil
 }
 
 func invalidFile(err error) error {
@@ -212,9 +232,12 @@ func (f *reader) errors() error {
 // checkSpec runs the server's validation on f.spec, and records any error with its line number in the event file.
 func (f *reader) checkSpec() {
 	var e *holdfast.Error
-	if err := f.spec.ValidateNew(); !errors.As(err, &e) {
-		return
+	if errors.As(f.spec.ValidateNew(), &e) {
+		f.addSpecError(e)
 	}
+}
+
+func (f *reader) addSpecError(e *holdfast.Error) {
 	for field := e.Field; field != ""; field = field[:max(strings.LastIndexAny(field, ".["), 0)] {
 		if place, ok := f.fileFields[field]; ok {
 			f.addError(place, "%s", e.Message)
@@ -229,6 +252,9 @@ func (f *reader) checkSpec() {
 func (f *reader) addError(field, format string, args ...any) {
 	if len(f.errs) >= errorsKeptMax {
 		return
+	}
+	if f.within != "" {
+		field = join(f.within, field)
 	}
 	_, line, found := f.find(strings.FieldsFunc(field, func(r rune) bool { return strings.ContainsRune(".[]", r) }))
 	f.errs = append(f.errs, &FieldError{

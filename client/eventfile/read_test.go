@@ -126,9 +126,10 @@ allocations:
 		row("AA", 5, 3, holdfast.AnyTier),
 	}
 	want := eventspec.Spec{
-		Name:     "short-forms",
-		Title:    "Every form",
-		Currency: "jpy",
+		Name:      "short-forms",
+		Title:     "Every form",
+		Currency:  "jpy",
+		HideStock: true,
 		HoldRules: eventspec.HoldRules{
 			HoldTTLMs:     90_000,
 			SkipCoolDown:  true,

@@ -36,6 +36,11 @@ var periodPattern = regexp.MustCompile(`^(?:([0-9]{1,4})d)?([0-9].*)?$`)
 
 // Milliseconds returns the period's length, or 0 if it is empty. One that is too long for the result gives its largest value.
 func (p Period) Milliseconds() (uint32, error) {
+	ms, err := p.longMilliseconds()
+	return uint32(min(ms, math.MaxUint32)), err
+}
+
+func (p Period) longMilliseconds() (int64, error) {
 	invalid := fmt.Errorf("%q is not a time like 2d, 12h or 5m", p)
 	parts := periodPattern.FindStringSubmatch(string(p))
 	if parts == nil {
@@ -46,15 +51,17 @@ func (p Period) Milliseconds() (uint32, error) {
 	if err != nil || rest%time.Millisecond != 0 {
 		return 0, invalid
 	}
-	return uint32(min(days*dayMs+rest.Milliseconds(), math.MaxUint32)), nil
+	return days*dayMs + rest.Milliseconds(), nil
 }
 
 // PeriodOf is the inverse of Period.Milliseconds.
-func PeriodOf(ms uint32) Period {
+func PeriodOf(ms uint32) Period { return periodOf(int64(ms)) }
+
+func periodOf(ms int64) Period {
 	text := ""
 	for _, unit := range []struct {
 		name string
-		ms   uint32
+		ms   int64
 	}{{"d", dayMs}, {"h", 3_600_000}, {"m", 60_000}, {"s", 1000}, {"ms", 1}} {
 		if ms >= unit.ms {
 			text += fmt.Sprint(ms/unit.ms, unit.name)

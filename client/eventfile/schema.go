@@ -36,6 +36,10 @@ var formats = map[string]func(text string) error{
 		_, err := Period(text).Milliseconds()
 		return err
 	},
+	"positions": func(text string) error {
+		_, err := parsePositions(text)
+		return err
+	},
 	"time": checkTime,
 }
 
@@ -86,6 +90,9 @@ func (f *reader) checkSchema(url string) {
 func (f *reader) value(n *yaml.Node, path []string) any {
 	// Limit size and depth, because YAML aliases can expand exponentially or refer to themselves.
 	f.valueCount++
+	if len(path) > 0 && path[len(path)-1] == "positions" { // one text has the points of a row
+		f.valueCount += len(n.Value) / len("100,100 ")
+	}
 	if f.valueCount > valuesMax || len(path) > nestingMax {
 		f.tooLarge = true
 		return nil

@@ -45,10 +45,12 @@ var valueSchemas = map[reflect.Type]string{
 	reflect.TypeFor[DurationOrNone](): `{"anyOf": [{"const": "none"}, {"$ref": "#/$defs/Duration"}]}`,
 	reflect.TypeFor[Labels]():         `{"type": ["string", "number", "array"], "items": {"$ref": "#/$defs/string"}}`,
 	reflect.TypeFor[Point]():          `{"type": "array", "minItems": 2, "maxItems": 2, "items": {"type": "number"}}`,
-	reflect.TypeFor[Audience]():       `{"type": ["string", "array"], "items": {"type": "string"}}`,
-	reflect.TypeFor[Rows]():           `{"type": ["array", "string"], "items": {"anyOf": [{"type": "string"}, {"$ref": "#/$defs/Row"}]}}`,
-	reflect.TypeFor[PretixFields]():   `{}`,
-	reflect.TypeFor[Period]():         `{"type": ["string", "number"], "format": "period"}`,
+	reflect.TypeFor[Positions](): `{"type": ["array", "string"], "items": {"$ref": "#/$defs/Point"},
+		"if": {"type": "string"}, "then": {"format": "positions"}}`,
+	reflect.TypeFor[Audience]():     `{"type": ["string", "array"], "items": {"type": "string"}}`,
+	reflect.TypeFor[Rows]():         `{"type": ["array", "string"], "items": {"anyOf": [{"type": "string"}, {"$ref": "#/$defs/Row"}]}}`,
+	reflect.TypeFor[PretixFields](): `{}`,
+	reflect.TypeFor[Period]():       `{"type": ["string", "number"], "format": "period"}`,
 	reflect.TypeFor[BallotBeacon](): `{"if": {"type": "object"}, "else": {"enum": ["quicknet", "none"]}, "then":
 		{"properties": {"network": {"enum": ["quicknet"]}}, "required": ["network"], "additionalProperties": false}}`,
 }

@@ -45,7 +45,7 @@ type Rows []Row
 type Row struct {
 	shorthand string // set if the entry is a shorthand string, such as "A-C x 18, D-F x 5-22"
 	// Label of one row, as it is written. With the label and tier of the row before, it continues that row after an
-	// aisle.
+	// aisle. A label with a word of its own, such as `Table 7` or `Box A`, is printed without "row".
 	Row string `yaml:"row,omitempty" or:"rows" example:"A"`
 	// Several equal rows, instead of `row`.
 	Rows string `yaml:"rows,omitempty" example:"A-C, AA"`
@@ -60,8 +60,11 @@ type Row struct {
 	Wheelchair Labels `yaml:"wheelchair,omitempty" example:"1, 5"`
 	// Labels of the seats beside them for the people who come along. Each space should have three.
 	Companion Labels `yaml:"companion,omitempty" example:"2-4, 6-8"`
-	// Position of each seat in the drawing of the hall, or of the first and the last seat of a straight row.
-	Positions []Point `yaml:"positions,omitempty" example:"[[0, 100], [575, 100]]"`
+	// Labels of the seats from which a part of the stage cannot be seen. Buyers are told before they pay.
+	RestrictedView Labels `yaml:"restricted_view,omitempty" example:"1, 24"`
+	// Position of each seat in the drawing of the hall, or of the first and the last seat of a straight row. A list
+	// of points, or a text such as `0,100 25,102 50,103`.
+	Positions Positions `yaml:"positions,omitempty" example:"[[0, 100], [575, 100]]"`
 }
 
 // UnmarshalYAML implements yaml.Unmarshaler.
@@ -322,6 +325,7 @@ func formatRow(s *eventspec.Spec, row *eventspec.Row) Row {
 	}
 	out.Wheelchair = only(func(s *eventspec.Seat) bool { return s.Access == eventspec.WheelchairSpace })
 	out.Companion = only(func(s *eventspec.Seat) bool { return s.Access == eventspec.CompanionSeat })
+	out.RestrictedView = only(func(s *eventspec.Seat) bool { return s.RestrictedView })
 	for i := range s.Tiers {
 		if list := only(func(s *eventspec.Seat) bool { return int(s.Tier.Index()) == i }); list != "" {
 			if out.SeatTiers == nil {

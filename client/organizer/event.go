@@ -3,6 +3,7 @@ package organizer
 import (
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -21,6 +22,7 @@ type Event struct {
 	EndsAt       *time.Time         `json:"ends_at,omitempty"`
 	TimeZone     string             `json:"time_zone,omitempty"`
 	Venue        string             `json:"venue,omitempty"`
+	City         string             `json:"city,omitempty"`
 	Status       string             `json:"status,omitempty"` // draft, published or cancelled
 	Sale         string             `json:"sale"`
 	Version      uint32             `json:"version"` // rises with each change of the event file
@@ -83,17 +85,23 @@ type Counts struct {
 	Paying   int `json:"paying"`
 	Sold     int `json:"sold"`
 	Blocked  int `json:"blocked"`
+	// How many tickets can still be sold. At a festival that can be fewer than are free, because ticket types share their days.
+	Available int `json:"available"`
+	// Why none is available: sold_out, day_full or day_over. Only the total and the tiers have it.
+	Shortage string `json:"shortage,omitempty"`
 }
 
-// CountsOf returns the counts with their sum.
-func CountsOf(c holdfast.Counts) Counts {
+// CountsOf returns the counts with their sum, and what is available of them.
+func CountsOf(c holdfast.Counts, available eventspec.Available) Counts {
 	return Counts{
-		Capacity: c.Free + c.Held + c.Paying + c.Sold + c.Blocked,
-		Free:     c.Free,
-		Held:     c.Held,
-		Paying:   c.Paying,
-		Sold:     c.Sold,
-		Blocked:  c.Blocked,
+		Available: available.Tickets,
+		Shortage:  available.Reason.String(),
+		Capacity:  c.Free + c.Held + c.Paying + c.Sold + c.Blocked,
+		Free:      c.Free,
+		Held:      c.Held,
+		Paying:    c.Paying,
+		Sold:      c.Sold,
+		Blocked:   c.Blocked,
 	}
 }
 
@@ -122,6 +130,8 @@ type Plan struct {
 type DatePlan struct {
 	Name   string `json:"name"`
 	Action string `json:"action"`
+	// Its start and its venue in words, as they are afterwards or, for a date that is deleted, before.
+	Label string `json:"label"`
 }
 
 // Impact is something that changes for people who have tickets.

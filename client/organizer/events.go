@@ -212,6 +212,7 @@ calendar entry. An event with orders needs a confirmation: answer the question a
 type VenueChange struct {
 	EventAction
 	Name    string `json:"name" cli:",required" help:"the name of the new venue"`
+	City    string `json:"city,omitempty" help:"its city"`
 	Address string `json:"address,omitempty" help:"its address in one line"`
 	Confirm bool   `json:"confirm,omitempty" cli:"yes" help:"confirm the change, which is needed if the event has orders"`
 }

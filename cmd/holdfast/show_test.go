@@ -51,7 +51,10 @@ func TestAShowIsAppliedPublishedAndExportedAsOne(t *testing.T) {
 	s.applies(strings.Replace(showFile, "  - {starts: 2041-03-13 19:30, name: second}\n", "", 1),
 		exitConflict, "cancel it")
 	s.applies(strings.Replace(showFile, ", name: second", "", 1), exitOK, "") // it is recognized by its start
-	s.prints(exitConflict, "dates of a show", "event", "move", "first", "--shard", s.otherShardThan("first"))
+	s.must("event", "move", "first", "--shard", s.otherShardThan("first"))
+	if s.otherShardThan("first") != s.otherShardThan("second") {
+		t.Error("the second date has not migrated with the first")
+	}
 
 	// What is done to one date alone is in the export, and an edit of that file reaches both dates.
 	s.must("event", "allocate", "second", "Hall/B/1", "--to", "press")

@@ -134,6 +134,7 @@ func openTheatre(t *testing.T) *theatreWorld {
 	parsed, err := eventfile.ParseIn(eventexample.Files, "theatre.yaml", eventexample.Theatre)
 	must(t, err)
 	spec := parsed.Spec
+	spec.HideStock = false
 	spec.Status = eventspec.StatusDraft
 	event, err := eventplan.Put(ctx, c, spec)
 	must(t, err)

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// This file has the days of a festival, the places that its kinds of ticket share on each, and its entrances.
+// This file has the days of a festival, and its entrances.
 // docs/reference/rules.md gives the rules in words.
 
 // Day is one day of an event.
@@ -19,6 +19,8 @@ type Day struct {
 	Ends   LocalTime `cbor:"3,keyasint,omitzero"` // from then on, scans count for the next day
 	// Capacity limits the tickets for this day, passes included; 0 means that only the sections limit them.
 	Capacity uint32 `cbor:"4,keyasint,omitzero"`
+	// FirstName is set by the shard: see Identity.
+	FirstName string `cbor:"5,keyasint,omitzero"`
 }
 
 // EntrancesMax limits Spec.Entrances.
@@ -107,9 +109,7 @@ func (s *Spec) IsUnknownDoor(door string) bool {
 // KeepsADay reports whether next lists a day that overlaps one of the event's days.
 func (s *Spec) KeepsADay(next *Spec) bool {
 	return slices.ContainsFunc(s.Days, func(was Day) bool {
-		return slices.ContainsFunc(next.Days, func(day Day) bool {
-			return day.Starts.UnixMs < was.Ends.UnixMs && was.Starts.UnixMs < day.Ends.UnixMs
-		})
+		return slices.ContainsFunc(next.Days, func(day Day) bool { return overlaps(was, day) })
 	})
 }
 
@@ -124,84 +124,58 @@ func (s *Spec) AdmittedNames(entrance string) (names []string) {
 	return names
 }
 
-// DayLimits says which places of which days each tier takes. The zero value limits nothing.
-type DayLimits struct {
-	Capacity []uint32          // by day
-	Days     []holdfast.DaySet // by tier: only days that have a capacity, and none for an extra
+// Identity returns what calendars know the day by. It stays when the day is renamed or postponed.
+func (d *Day) Identity() string { return cmp.Or(d.FirstName, d.Name) }
+
+// FollowDays sets Day.FirstName and Spec.CalledOff in the description that replaces old. A day is the same as an old one
+// with which it overlaps, or else as the one of its name.
+func (s *Spec) FollowDays(old *Spec) {
+	left := slices.Clone(old.Days) // those that no new day continues
+	if len(old.Days) == 0 && len(s.Days) > 0 && old.Details.Starts.IsSet() {
+		left = []Day{{Starts: old.Details.Starts, Ends: old.Details.Starts}} // the entry of the whole event
+	}
+	identities := make([]string, len(s.Days))
+	for _, isSame := range []func(was, day Day) bool{overlaps, func(was, day Day) bool { return was.Name == day.Name }} {
+		for i, day := range s.Days {
+			at := slices.IndexFunc(left, func(was Day) bool { return was.Name != "" && isSame(was, day) })
+			if at >= 0 && identities[i] == "" {
+				identities[i] = left[at].Identity()
+				left = slices.Delete(left, at, at+1)
+			}
+		}
+	}
+	s.Days = slices.Clone(s.Days)
+	for i := range s.Days {
+		for n, name := 2, s.Days[i].Name; identities[i] == ""; n++ {
+			if !slices.Contains(identities, name) {
+				identities[i] = name
+			}
+			name = fmt.Sprint(s.Days[i].Name, n)
+		}
+		s.Days[i].FirstName = ""
+		if identities[i] != s.Days[i].Name {
+			s.Days[i].FirstName = identities[i]
+		}
+	}
+	isBack := func(day Day) bool {
+		return slices.Contains(identities, day.Identity()) || day.Name == "" && len(s.Days) == 0
+	}
+	off := slices.DeleteFunc(slices.Concat(old.CalledOff, left), isBack)
+	s.CalledOff = off[max(len(off)-holdfast.DaysMax, 0):]
 }
 
-// DayLimits returns the limits of the event's days.
-func (s *Spec) DayLimits() (l DayLimits) {
-	var limited holdfast.DaySet
-	for i, day := range s.Days {
-		if day.Capacity > 0 {
-			limited = limited.With(i)
-		}
-		l.Capacity = append(l.Capacity, day.Capacity)
-	}
-	if limited == 0 {
-		return DayLimits{}
-	}
-	l.Days = make([]holdfast.DaySet, len(s.Tiers))
-	for i, t := range s.Tiers {
-		if !t.Extra {
-			l.Days[i] = t.DaysOf(len(s.Days)) & limited
-		}
-	}
-	return l
-}
-
-// Any reports whether some day has a capacity.
-func (l *DayLimits) Any() bool { return len(l.Days) > 0 }
-
-// TierStock counts the units of one tier.
-type TierStock struct {
-	Free     int // on public sale, whether or not their days have room
-	Taken    int // held, in payment or sold
-	Returned int // waiting for their resale. They keep their places, so that the return can be withdrawn.
-	Withheld int // like Returned, but blocked or in an allocation
-}
-
-// Used returns how many places of each day are in use. stock is by tier.
-func (l *DayLimits) Used(stock []TierStock) (used [holdfast.DaysMax]int) {
-	for tier, n := range stock[:min(len(stock), len(l.Days))] {
-		for day := range l.Days[tier].All() {
-			used[day] += n.Taken + n.Returned + n.Withheld
-		}
-	}
-	return used
-}
-
-// Available returns how many tickets of each tier could be sold now if no others were. blocked is the number of free
-// units that cannot be sold even if buyers choose the tiers with the fewest days.
-func (l *DayLimits) Available(stock []TierStock) (byTier []int, blocked int) {
-	sellable := func(tier int, used *[holdfast.DaysMax]int) int {
-		n := stock[tier].Free
-		for day := range l.Days[tier].All() {
-			n = min(n, max(int(l.Capacity[day])-used[day], 0)+stock[tier].Returned)
-		}
-		return n
-	}
-	used := l.Used(stock)
-	order := make([]int, len(stock))
-	for tier := range stock {
-		byTier = append(byTier, sellable(tier, &used))
-		order[tier] = tier
-	}
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(l.Days[a].Len(), l.Days[b].Len()) })
-	for _, tier := range order {
-		n := sellable(tier, &used)
-		blocked += stock[tier].Free - n
-		for day := range l.Days[tier].All() {
-			used[day] += max(n-stock[tier].Returned, 0)
-		}
-	}
-	return byTier, blocked
+func overlaps(a, b Day) bool {
+	return a.Starts.UnixMs < b.Ends.UnixMs && b.Starts.UnixMs < a.Ends.UnixMs
 }
 
 func (s *Spec) validateDays() error {
-	if len(s.Days) > holdfast.DaysMax {
-		return invalid("days", "%d, at most %d", len(s.Days), holdfast.DaysMax)
+	if n := max(len(s.Days), len(s.CalledOff)); n > holdfast.DaysMax {
+		return invalid("days", "%d, at most %d", n, holdfast.DaysMax)
+	}
+	for _, day := range slices.Concat(s.Days, s.CalledOff) {
+		if err := validDetail("days", day.Identity()); err != nil {
+			return err
+		}
 	}
 	names := map[string]bool{}
 	for i, day := range s.Days {

@@ -39,8 +39,13 @@ func TestAPassIsAsScarceAsItsFullestDay(t *testing.T) {
 		{[]TierStock{{Free: 9, Taken: 1}, {Free: 9}, {Free: 9, Taken: 2}, {Free: 9, Taken: 9}}, []int{0, 4, 0, 9}},
 		{[]TierStock{{Free: 9, Taken: 2, Returned: 1}, {Free: 9}, {Free: 9}, {}}, []int{1, 2, 0, 0}},
 		{[]TierStock{{Free: 9, Taken: 2, Withheld: 1}, {Free: 9}, {Free: 9}, {}}, []int{0, 2, 0, 0}},
+		{[]TierStock{{Free: 9, Reserved: 1}, {Free: 9, Reserved: 3}, {Free: 9}, {Free: 1, Reserved: 9}}, []int{1, 1, 2, 1}},
 	} {
-		if got, _ := limits.Available(c.stock); !slices.Equal(got, c.want) {
+		var got []int
+		for _, tier := range limits.Availability(c.stock, 0).Tiers {
+			got = append(got, tier.Tickets)
+		}
+		if !slices.Equal(got, c.want) {
 			t.Errorf("%+v: %v, want %v", c.stock, got, c.want)
 		}
 	}

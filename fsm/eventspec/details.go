@@ -33,6 +33,7 @@ type Picture struct {
 type Venue struct {
 	Name    string `cbor:"1,keyasint,omitzero"`
 	Address string `cbor:"2,keyasint,omitzero"`
+	City    string `cbor:"3,keyasint,omitzero"`
 }
 
 // Contact is the point of contact for buyers' questions.
@@ -92,6 +93,7 @@ type detail[T any] struct {
 func (d *Details) texts() []detail[string] {
 	return []detail[string]{
 		{"show", &d.Show}, {"venue.name", &d.Venue.Name}, {"venue.address", &d.Venue.Address},
+		{"venue.city", &d.Venue.City},
 		{"contact.name", &d.Contact.Name}, {"contact.mail", &d.Contact.Mail},
 	}
 }
@@ -142,3 +144,6 @@ func (d *Details) validate() error {
 }
 
 func validDetail(field, text string) error { return validLine(field, text, DetailMax) }
+
+// ShortName returns the name by which fans tell the dates of a tour apart, such as "Leeds, City Hall".
+func (v Venue) ShortName() string { return strings.Trim(v.City+", "+v.Name, ", ") }

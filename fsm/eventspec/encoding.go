@@ -40,6 +40,8 @@ func Decode(b []byte) (Spec, error) {
 // empty one.
 func Equal[T any](a, b T) bool { return bytes.Equal(codec.Append(nil, &a), codec.Append(nil, &b)) }
 
+func encodedBytes(v any) int { return len(codec.Append(nil, v)) }
+
 // Clone returns a copy of s that shares no memory with it.
 func (s *Spec) Clone() Spec {
 	clone := *s

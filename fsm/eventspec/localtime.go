@@ -11,6 +11,10 @@ type LocalTime struct {
 	// Local is the time as the organizer wrote it, such as "2026-12-15 10:00", optionally with seconds. It is empty if
 	// the organizer gave an explicit UTC offset; UnixMs is then never recomputed.
 	Local string `cbor:"2,keyasint,omitzero"`
+	// Relative makes a time of the sale follow the event's start, at the distance OffsetMs, which is negative before the
+	// start. Local is then empty, and Spec.ResolveTimes sets UnixMs.
+	Relative bool  `cbor:"3,keyasint,omitzero"`
+	OffsetMs int64 `cbor:"4,keyasint,omitzero"`
 }
 
 const (
@@ -96,20 +100,12 @@ func (s *Spec) TimeFields() []TimeField {
 		{"queue.sale", &q.SaleMs, &z.QueueSale},
 	}
 	add := func(field string, t *LocalTime) { fields = append(fields, TimeField{field, &t.UnixMs, &t.Local}) }
-	for i := range s.Phases {
-		add(fmt.Sprintf("phases[%d].opens", i), &s.Phases[i].Opens)
-		add(fmt.Sprintf("phases[%d].closes", i), &s.Phases[i].Closes)
-		add(fmt.Sprintf("phases[%d].ballot.closes", i), &s.Phases[i].Ballot.Closes)
-	}
 	for i := range s.Days {
 		add(fmt.Sprintf("days[%d].starts", i), &s.Days[i].Starts)
 		add(fmt.Sprintf("days[%d].ends", i), &s.Days[i].Ends)
 	}
-	for i := range s.Allocations {
-		add(fmt.Sprintf("allocations[%d].release", i), &s.Allocations[i].Release)
-	}
-	for i := range s.Prices.Steps {
-		add(fmt.Sprintf("price_steps[%d].until", i), &s.Prices.Steps[i].Until)
+	for _, t := range s.SaleTimes() {
+		add(t.Field(), t.Time)
 	}
 	return fields
 }
@@ -126,7 +122,7 @@ func (s *Spec) validateTimes() error {
 		return invalid("venue.time_zone", "%q is not a release of zone data", z.Release)
 	}
 	for _, t := range s.TimeFields() {
-		if err := (LocalTime{*t.UnixMs, *t.Local}).Validate(t.Field); err != nil {
+		if err := (LocalTime{UnixMs: *t.UnixMs, Local: *t.Local}).Validate(t.Field); err != nil {
 			return err
 		}
 		if *t.Local != "" && z.Name == "" {

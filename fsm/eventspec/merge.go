@@ -246,7 +246,7 @@ func (s *Spec) setTiers(tiers []Tier, indexes []int) {
 		}
 	}
 	s.Tiers = tiers
-	s.editTiers(move)
+	s.EditTiers(move)
 	s.Prices.Types = edited(s.Prices.Types, func(t *PriceType) {
 		if len(t.TierMinor) > 0 {
 			t.TierMinor = reindexed(t.TierMinor, indexes, len(tiers))
@@ -254,9 +254,9 @@ func (s *Spec) setTiers(tiers []Tier, indexes []int) {
 	})
 }
 
-// editTiers calls edit on every tier index in the sections and price steps. It clones their slices first, since other
+// EditTiers calls edit on every tier index in the sections and price steps. It clones their slices first, since other
 // specs may share them.
-func (s *Spec) editTiers(edit func(*TierRef)) {
+func (s *Spec) EditTiers(edit func(*TierRef)) {
 	s.Sections = edited(s.Sections, func(sec *Section) {
 		edit(&sec.Tier)
 		sec.Rows = edited(sec.Rows, func(row *Row) {
@@ -360,7 +360,7 @@ func (s *Spec) WithoutRemoved() Spec {
 	})
 
 	used := map[string]bool{}
-	out.editTiers(func(t *TierRef) {
+	out.EditTiers(func(t *TierRef) {
 		if t.IsSet() {
 			used[s.Tiers[t.Index()].Name] = true
 		}

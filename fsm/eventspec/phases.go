@@ -115,7 +115,7 @@ func (s *Spec) RulesIn(phase int) (HoldRules, QueueRules) {
 // AllocationName returns the name of an allocation, which must exist. For holdfast.Public it returns "public".
 func (s *Spec) AllocationName(a holdfast.AllocationIndex) string {
 	if a == holdfast.Public {
-		return "public"
+		return PublicName
 	}
 	return s.Allocations[a-1].Name
 }

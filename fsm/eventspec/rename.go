@@ -1,6 +1,9 @@
 package eventspec
 
-import "slices"
+import (
+	"maps"
+	"slices"
+)
 
 // This file tells a corrected name from a removal and an addition. Files and forms have only names, so it goes by the
 // place: a name that is gone, where a new one now stands among the parts of its kind, has been renamed.
@@ -27,8 +30,19 @@ func (s *Spec) RenamedLike(next *Spec) *Spec {
 		rename(&t.Name, extras)
 	})
 	out.Prices.Types = edited(s.Prices.Types, func(t *PriceType) { rename(&t.Name, types) })
-	if len(extras) > 0 {
-		out.Sections = edited(s.Sections, func(section *Section) { rename(&section.Name, extras) })
+	sections := maps.Collect(maps.All(extras))
+	for old, name := range tiers { // a ticket type has a section of its name
+		at := indexOf(next.Sections, name)
+		if at >= 0 && next.Sections[at].General() && indexOf(next.Sections, old) < 0 && indexOf(s.Sections, name) < 0 {
+			sections[old] = name
+		}
+	}
+	if len(sections) > 0 {
+		out.Sections = edited(s.Sections, func(section *Section) {
+			if section.General() {
+				rename(&section.Name, sections)
+			}
+		})
 	}
 	return &out
 }

@@ -38,7 +38,18 @@ type SeatName struct{ Section, Row, Number string }
 // String returns the short form of the name, such as "104/A/10". For general admission it is the section's name.
 func (n SeatName) String() string { return n.join(shortWords) }
 
+// RowNamesItself reports whether the row's label has a word of its own, as "Table 7" and "Box A" do. Tickets then print it
+// without "row".
+func (n SeatName) RowNamesItself() bool {
+	const lettersMin = 3
+	word, _, hasMore := strings.Cut(n.Row, " ")
+	return hasMore && len(word) >= lettersMin && !strings.ContainsAny(word, "0123456789")
+}
+
 func (n SeatName) join(w seatWords) string {
+	if w != shortWords && n.RowNamesItself() {
+		w.row = ", "
+	}
 	switch {
 	case n.Row == "":
 		return n.Section
@@ -69,16 +80,28 @@ func (l *Layout) IsWheelchairSpace(seat holdfast.SeatIndex) bool {
 }
 
 // AccessAt returns the kind of the seat at a location, which must exist.
-func (s *Spec) AccessAt(at SeatLocation) SeatAccess {
+func (s *Spec) AccessAt(at SeatLocation) SeatAccess { return s.runAt(at).Access }
+
+// HasRestrictedView reports whether a seat exists, and has a restricted view.
+func (l *Layout) HasRestrictedView(seat holdfast.SeatIndex) bool {
+	at, ok := l.SeatLocation(seat)
+	return ok && l.spec.RestrictedViewAt(at)
+}
+
+// RestrictedViewAt reports whether the seat at a location, which must exist, has a restricted view.
+func (s *Spec) RestrictedViewAt(at SeatLocation) bool { return s.runAt(at).RestrictedView }
+
+// runAt returns the run of a seat. It is zero in a plain row, and for general admission.
+func (s *Spec) runAt(at SeatLocation) SeatRun {
 	if section := &s.Sections[at.Section]; !section.General() {
 		for _, run := range section.Rows[at.Row].Runs {
 			if at.Seat < uint32(run.Seats) {
-				return run.Access
+				return run
 			}
 			at.Seat -= uint32(run.Seats)
 		}
 	}
-	return OrdinarySeat
+	return SeatRun{}
 }
 
 // Label returns the name of a seat as one text, like "Lower 101, row C, seat 12", or "Floor" for general admission.
@@ -281,8 +304,11 @@ func (p *seatParser) group(text string, before []namePart) {
 		case !sec.General() && named:
 			for _, words := range allSeatWords {
 				if rest, ok := p.separator(rest, words.row); ok {
-					p.row(rest, before, part, words)
+					p.row(rest, before, part, []seatWords{words}, false)
 				}
+			}
+			if rest, ok := p.separator(rest, ", "); ok {
+				p.row(rest, before, part, allSeatWords[1:], true)
 			}
 		case sec.General() && p.places:
 			part.places = 1
@@ -309,8 +335,8 @@ func (p *seatParser) count(text string) (count int, rest string) {
 	return 0, ""
 }
 
-// row reads a row of part's section, and what follows it.
-func (p *seatParser) row(text string, before []namePart, part namePart, words seatWords) {
+// row reads a row of part's section, and what follows it in one of the given forms. With bare, no word stood before it.
+func (p *seatParser) row(text string, before []namePart, part namePart, forms []seatWords, bare bool) {
 	rows := p.spec.Sections[part.section].Rows
 	for i := range rows {
 		rest, ok := p.label(text, rows[i].Label)
@@ -319,8 +345,13 @@ func (p *seatParser) row(text string, before []namePart, part namePart, words se
 			continue
 		}
 		part.name.Row = rows[i].Label
-		if rest, ok := p.separator(rest, words.seat); ok {
-			p.seat(rest, before, part)
+		if bare && !part.name.RowNamesItself() {
+			continue
+		}
+		for _, words := range forms {
+			if rest, ok := p.separator(rest, words.seat); ok {
+				p.seat(rest, before, part)
+			}
 		}
 		whole := part
 		if p.rows {

@@ -62,6 +62,10 @@ type Spec struct {
 	// Days are those of a festival, in order. Entrances are the names of its doors. Tiers refer to both by position.
 	Days      []Day    `cbor:"46,keyasint,omitempty"`
 	Entrances []string `cbor:"47,keyasint,omitempty"`
+	// CalledOff has the latest days that were removed during the sale, for buyers' calendars. The shard sets it.
+	CalledOff []Day `cbor:"48,keyasint,omitempty"`
+	// HideStock keeps exact numbers of tickets off the buyers' pages and out of their API.
+	HideStock bool `cbor:"49,keyasint,omitzero"`
 }
 
 // HoldRules are an event's time limits and seat limits for holds. A field that is 0 takes its default, if it has one.
@@ -122,6 +126,8 @@ type Section struct {
 	Rows []Row `cbor:"3,keyasint,omitempty"`
 	// Capacity of a general-admission section; 0 for one with rows.
 	Capacity uint32 `cbor:"4,keyasint,omitzero"`
+	// FollowsDays records that the organizer gave no quantity, so that Capacity is Spec.DaysCapacity of its tier.
+	FollowsDays bool `cbor:"5,keyasint,omitzero"`
 }
 
 // General reports whether the section is general admission.
@@ -281,7 +287,7 @@ func (s *Spec) validateFields() error {
 		s.validateCodesHours()); err != nil {
 		return err
 	}
-	err := cmp.Or(s.validatePrices(), s.Queue.validate(), s.validatePhases(), s.PaymentRules.validate(),
+	err := cmp.Or(s.validateRelativeTimes(), s.validatePrices(), s.Queue.validate(), s.validatePhases(), s.PaymentRules.validate(),
 		s.validateTimes(), s.validateRemoved(), s.validateEmbed(), s.Details.validate(), s.Seller.validate())
 	if err != nil {
 		return err
@@ -376,7 +382,7 @@ func (s *Spec) validateAllocations() error {
 	if len(s.Allocations) > AllocationsMax {
 		return invalid("allocations", "%d, at most %d", len(s.Allocations), AllocationsMax)
 	}
-	names := map[string]bool{"public": true}
+	names := map[string]bool{PublicName: true}
 	spans := 0
 	for i, a := range s.Allocations {
 		field := fmt.Sprintf("allocations[%d]", i)

@@ -37,6 +37,9 @@ func (s *Spec) AsNew() Spec {
 	next := *s
 	next.Postponed = (Postponement{})
 	next.RemovedQuestions = nil
+	next.CalledOff = nil
+	next.Days = edited(next.Days, func(day *Day) { day.FirstName = "" })
+	next.ResolveTimes()
 	if next.Status != StatusUnset {
 		next.Status = StatusDraft
 	}
@@ -89,3 +92,10 @@ func (s *Spec) IsRehearsal() bool { return s.Organization == RehearsalOrganizati
 // a call to a wallet or a pass signed for one. The copies of rehearsals may not, because their visitors escape the limits
 // of an address. Each way out asks here: the shard's outbox, the frontend's mailer, and the keys of the wallets.
 func ReachesOutside(organization string) bool { return organization != RehearsalOrganization }
+
+// AsDraft returns the description as a file or a show's record has it: as it is written, and without an event's life.
+func (s *Spec) AsDraft() Spec {
+	written := s.WithoutRemoved()
+	written.Status = StatusDraft
+	return written.AsNew()
+}

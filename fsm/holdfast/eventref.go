@@ -30,7 +30,7 @@ type EventSummary struct {
 
 	// The remaining fields are what a programme sorts and searches by.
 	StartsMs, EndsMs int64  `cbor:",omitzero"` // Unix milliseconds; 0 without a date
-	TimeZone, Venue  string `cbor:",omitzero"` // the IANA name of the venue's zone, and the venue's name
+	TimeZone, Venue  string `cbor:",omitzero"` // the IANA name of the venue's zone, and its city and name
 	Performers       string `cbor:",omitzero"` // their names, with commas between them; empty for an offloaded event
 }
 

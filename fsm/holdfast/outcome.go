@@ -58,8 +58,8 @@ const (
 	// EventMoved: the event has moved to another shard, or is moving. Send a new command to the shard that the result
 	// names. During the move, that can be the same shard again.
 	EventMoved Outcome = 180
-	// EventNotMovable: the event cannot move to another shard, because its sale is open, refunds are outstanding, it has
-	// more than 250,000 holds and orders, its ballot has entries that can still get seats, or its show has other dates.
+	// EventNotMovable: the event's show cannot migrate to another shard, because the sale of a date is open, refunds are
+	// outstanding, it has more than 250,000 holds and orders, or its ballot has entries that can still get seats.
 	EventNotMovable Outcome = 181
 	// EventOffloaded: the event is finished and has left the nodes' memory. The command was not executed. The leader
 	// now reloads the event, and the Go client repeats the command with the same id.
@@ -79,10 +79,12 @@ const (
 	InvitationUnknown Outcome = 172
 	// WebhookUnknown: the organization has no such webhook.
 	WebhookUnknown Outcome = 173
+	// VenueUnknown: the organization has saved no such venue.
+	VenueUnknown Outcome = 176
 	// NameTaken: another show has reserved the name of a new event or of its show. Or the organization has another API
 	// key of this name, or another webhook with this address.
 	NameTaken Outcome = 175
-	// OrganizationFull: there is no room for more of an organization's translations, invitations or webhooks.
+	// OrganizationFull: there is no room for more of an organization's translations, invitations, webhooks or venues.
 	OrganizationFull Outcome = 174
 	// PicturesFull: the shard stores the maximum number of event pictures.
 	PicturesFull Outcome = 133
@@ -345,7 +347,7 @@ func Outcomes() []Outcome {
 	return []Outcome{
 		OK, CommandExpired, CommandIDInFuture, CommandReused, DedupTableFull, UpgradePending, EventUnknown,
 		EventNotOpen, EventPaused, EventClosed, EventChanged, EventConflict, EventInvalid, ConfirmationRequired,
-		EventsFull, KeysFull, NotAnOwner, ProfileChanged, InvitationUnknown, WebhookUnknown, NameTaken,
+		EventsFull, KeysFull, NotAnOwner, ProfileChanged, InvitationUnknown, WebhookUnknown, VenueUnknown, NameTaken,
 		OrganizationFull, UsersFull, PicturesFull, CodesFull, EventMoved, EventNotMovable, EventOffloaded,
 		EventNotFinished, BallotOnly, BallotNotOpen, QueueNotOpen, QueueEnded, QueueConflict, QueueNotDrawn,
 		QueueFull, BeaconPending, BeaconInvalid,
@@ -420,7 +422,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 	},
 	EventNotMovable: {
 		"event_not_movable",
-		"the sale is open, refunds are outstanding, the event has a ballot with entries or more than 250,000 orders, or it is one of several dates of a show, which stay on their shard; nothing was changed: pause the sale, and see holdfast payments status",
+		"a date of the show is on sale, refunds are outstanding, or the show has a ballot with entries or more than 250,000 orders; nothing was changed: pause the sale of each date, and see holdfast payments status",
 	},
 	EventOffloaded: {
 		"event_offloaded",
@@ -448,6 +450,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"another event, show or API key has this name, or another webhook this address; nothing was changed",
 	},
 	WebhookUnknown: {"webhook_unknown", "the organization has no such webhook; nothing was changed"},
+	VenueUnknown:   {"venue_unknown", "the organization has saved no such venue; nothing was changed"},
 	OrganizationFull: {
 		"organization_full",
 		"the organization has no room for more of these; nothing was changed: remove those that it no longer needs",

@@ -35,6 +35,7 @@ const pinnedOutcomes = `
 171 profile_changed
 172 invitation_unknown
 173 webhook_unknown
+176 venue_unknown
 175 name_taken
 174 organization_full
 131 users_full

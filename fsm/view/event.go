@@ -44,8 +44,12 @@ type Event struct {
 	// Seat counts for each section, tier and allocation (pool of reserved seats), in the same order as in Spec.
 	// Allocations has an additional first element for the seats on public sale. No count includes removed seats.
 	Sections, Tiers, Allocations []holdfast.Counts
-	Prices                       []int64 // current prices for new holds; use the Price method to look one up
-	FullPrices                   []int64 // the same with fees and tax; use the FullPrice method
+	// Available says how many tickets can still be sold, allocations included. At a festival that can be fewer than the free
+	// units of the counts, which always add up to the capacity. AvailableByAllocation is ordered like Allocations.
+	Available             eventspec.Availability
+	AvailableByAllocation []int
+	Prices                []int64 // current prices for new holds; use the Price method to look one up
+	FullPrices            []int64 // the same with fees and tax; use the FullPrice method
 	// MoreTicketsAt is when a later phase, or the release of an allocation, next puts unsold tickets on public sale that
 	// are not on it now. It is zero if that never happens. An event is not sold out while it is set.
 	MoreTicketsAt time.Time              `cbor:",omitzero"`
@@ -94,4 +98,9 @@ func (e *Event) PriceStep(tier holdfast.TierIndex) *eventspec.PriceStep {
 // FullPrice returns the cost of adding one to an order.
 func (e *Event) FullPrice(tier holdfast.TierIndex, kind holdfast.PriceTypeIndex) holdfast.Money {
 	return holdfast.Money{AmountMinor: e.FullPrices[int(tier)*e.Spec.PriceTypes()+int(kind)], Currency: e.Spec.Currency}
+}
+
+// AvailableIn returns how many tickets of a section can still be sold.
+func (e *Event) AvailableIn(section holdfast.SectionIndex) int {
+	return e.Available.InSection(&e.Spec.Sections[section], e.Sections[section].Free)
 }

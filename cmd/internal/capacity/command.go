@@ -36,7 +36,7 @@ docs/operating/capacity.md.`,
   holdfast event capacity event.yaml --tickets 48000 --dates 50 --visitors 14000000 --sell-within 8h`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			file, err := cli.LoadEventFile(args[0], cmd.InOrStdin())
+			file, err := cli.LoadEventFile(args[0], cmd.InOrStdin(), nil)
 			if err != nil {
 				return err
 			}

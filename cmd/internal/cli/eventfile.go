@@ -19,7 +19,8 @@ type EventFile struct {
 }
 
 // LoadEventFile reads an event file and the files that it refers to. If path is "-", it reads the event file from stdin.
-func LoadEventFile(path string, stdin io.Reader) (EventFile, error) {
+// venues may be nil.
+func LoadEventFile(path string, stdin io.Reader, venues eventfile.SavedVenues) (EventFile, error) {
 	var text []byte
 	var err error
 	name := path
@@ -33,7 +34,7 @@ func LoadEventFile(path string, stdin io.Reader) (EventFile, error) {
 		return EventFile{}, InvalidEventFile(err)
 	}
 	folder := recordingFolder{FS: eventexample.WithFiles(os.DirFS(filepath.Dir(path))), read: map[string][]byte{}}
-	file, err := eventfile.ParseIn(folder, name, text)
+	file, err := eventfile.Sources{Folder: folder, Venues: venues}.Parse(name, text)
 	return EventFile{File: file, Request: organizer.EventFile{File: string(text), Files: folder.read}}, err
 }
 

@@ -15,7 +15,25 @@ import (
 func (d *demonstration) dates() []view.Event { return append([]view.Event{d.event}, d.otherDates...) }
 
 // units returns the number of seats on all dates.
-func (d *demonstration) units() int { return d.spec.Capacity() * (1 + len(d.otherSpecs)) }
+func (d *demonstration) units() int {
+	n := d.spec.Capacity()
+	for i := range d.otherSpecs {
+		n += d.otherSpecs[i].Capacity()
+	}
+	return n
+}
+
+// storeShow stores the record of dates that exist, so that the dashboard edits them as one show.
+func (d *demonstration) storeShow(ctx context.Context) error {
+	if len(d.show.Dates) == 0 {
+		return nil
+	}
+	plan, err := eventplan.PlanFile(ctx, d.client, d.show)
+	if err == nil {
+		_, err = plan.Apply(ctx, d.client)
+	}
+	return err
+}
 
 // create creates one date, with its picture.
 func (d *demonstration) create(ctx context.Context, spec eventspec.Spec) (view.Event, error) {

@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -216,7 +217,8 @@ type demonstration struct {
 	client  *client.Client
 	spec    eventspec.Spec
 	event   view.Event
-	// The other dates of a show. They share the waiting room of event, and have its hall.
+	// The other dates of a show. They share the waiting room of event. show is their file, if they have one.
+	show         eventfile.File
 	otherSpecs   []eventspec.Spec
 	otherDates   []view.Event
 	director     *rehearsal.Director
@@ -242,10 +244,10 @@ func runDemo(ctx context.Context, out *console.Console, f demoFlags) (err error)
 		}
 	}
 	d := &demonstration{demoFlags: f, console: out, started: time.Now(), endsAtDoor: true}
-	specs, err := f.specs()
-	if err != nil {
+	if d.show, err = f.file(); err != nil {
 		return err
 	}
+	specs := d.show.Events()
 	d.spec = specs[0]
 	d.otherSpecs = specs[1:]
 	cleanUp, err := d.createDir()
@@ -282,20 +284,25 @@ func runDemo(ctx context.Context, out *console.Console, f demoFlags) (err error)
 	return errors.Join(err, d.close())
 }
 
-// specs returns the event to sell, or each date of a show.
-func (f demoFlags) specs() ([]eventspec.Spec, error) {
+// file returns the event or the show to sell. The dates share the seats that the flags ask for.
+func (f demoFlags) file() (eventfile.File, error) {
 	file, err := f.readEvent()
 	if err != nil {
-		return nil, err
+		return file, err
 	}
-	specs := file.Events()
-	f.seats /= len(specs)
-	for i := range specs {
-		if specs[i], err = f.adapt(specs[i]); err != nil {
-			return nil, err
+	f.seats /= max(len(file.Dates), 1)
+	for i := range file.Plans {
+		plan := &file.Plans[i]
+		fitted, err := f.adapt(file.Spec.WithPlan(plan))
+		if err != nil {
+			return file, err
 		}
+		name := plan.Name
+		*plan = fitted.Plan()
+		plan.Name = name
 	}
-	return specs, nil
+	file.Spec, err = f.adapt(file.Spec)
+	return file, err
 }
 
 // adapt adapts an event for the demo, by resizing the venue and shortening the timeouts.
@@ -375,6 +382,9 @@ func (d *demonstration) open(ctx context.Context) (err error) {
 			return err
 		}
 		d.otherDates = append(d.otherDates, date)
+	}
+	if err := d.storeShow(ctx); err != nil {
+		return err
 	}
 	if err := d.blockSeats(ctx); err != nil {
 		return err

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/clusterstatus"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
@@ -141,7 +142,7 @@ func (s *screen) watch(ctx context.Context, d *demonstration) {
 				s.log("%s", d.doorLine())
 			} else if d.ballot != nil {
 				s.log("sold %5d  held %5d  free %5d of %d | %s paid | %s",
-					e.Total.Sold, e.Total.Held+e.Total.Paying, e.Total.Free, d.units(), d.paid(), d.ballotLine(ctx))
+					e.Total.Sold, e.Total.Held+e.Total.Paying, e.Available.Total.Tickets, d.units(), d.paid(), d.ballotLine(ctx))
 			} else {
 				live := &d.crowd.Live
 				limit := holdfast.LimitedByNone
@@ -150,7 +151,7 @@ func (s *screen) watch(ctx context.Context, d *demonstration) {
 				}
 				s.log(
 					"sold %5d  held %5d  free %5d of %d | %5d in queue, %5d shopping | %s paid | %6.0f responses/s | limit: %s",
-					e.Total.Sold, e.Total.Held+e.Total.Paying, e.Total.Free, d.units(), live.InQueue.Load(),
+					e.Total.Sold, e.Total.Held+e.Total.Paying, e.Available.Total.Tickets, d.units(), live.InQueue.Load(),
 					live.Shopping.Load(), d.paid(), rate, limit)
 			}
 		}
@@ -177,7 +178,7 @@ func (s *screen) render(ctx context.Context, d *demonstration, e view.Event, rat
 	fmt.Fprintf(&b, "money     %6d orders   %s confirmed to buyers, %s sold\n",
 		live.Orders.Load(), d.paid(), soldValue(e))
 	fmt.Fprintf(&b, "seats     %6d sold  %6d held  %6d free  %4d blocked  of %d\n\n",
-		e.Total.Sold, e.Total.Held+e.Total.Paying, e.Total.Free, e.Total.Blocked, d.units())
+		e.Total.Sold, e.Total.Held+e.Total.Paying, e.Available.Total.Tickets, e.Total.Blocked, d.units())
 	for i, n := range e.Tiers {
 		fmt.Fprintf(
 			&b,
@@ -249,7 +250,7 @@ func soldValue(e view.Event) string {
 
 // bar draws the shares of sold, held and free seats.
 func bar(n holdfast.Counts) string {
-	c := organizer.CountsOf(n)
+	c := organizer.CountsOf(n, eventspec.Available{})
 	if c.Capacity == 0 {
 		return strings.Repeat(" ", barCells)
 	}

@@ -47,7 +47,7 @@ func (f *demoFlags) readEvent() (eventfile.File, error) {
 		}
 		return file, err
 	}
-	loaded, err := cli.LoadEventFile(f.eventFile, os.Stdin)
+	loaded, err := cli.LoadEventFile(f.eventFile, os.Stdin, nil)
 	return loaded.File, err
 }
 

@@ -18,7 +18,8 @@ func (a *app) eventMove() *cobra.Command {
 		Use:   "move EVENT --shard N",
 		Short: "Move an event to another shard, before its sale or while it is paused",
 		Long: `Move an event to another shard, before its sale or while it is paused. Holds, orders, payments, the queue and
-access codes move with it. Requests for the event wait during the move, and frontends need no restart.
+access codes move with it, and so do the other dates of its show.
+Requests for the event wait during the move, and frontends need no restart.
 
 If the command is interrupted, repeat it: the event is unavailable until the move is complete.`,
 		Example: `  holdfast event move harbour-arena-last-night --shard 2`,

@@ -1,6 +1,7 @@
 package organize
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"reflect"
@@ -303,7 +304,11 @@ func (c *command) do(row *organizer.Row, in, out any) error {
 	}
 	all, isPaged := out.(page)
 	if !isPaged || row.OnePage {
-		return caller.Do(c.Context(), row, in, out)
+		err = caller.Do(c.Context(), row, in, out)
+		if c.assumesOrganization(err) {
+			return c.do(row, in, out)
+		}
+		return err
 	}
 	fields := fieldsOf(in)
 	if limit := fieldNamed(fields, limitName); limit != nil {
@@ -320,4 +325,14 @@ func (c *command) do(row *organizer.Row, in, out any) error {
 	}
 	all.Page().NextCursor = ""
 	return err
+}
+
+// assumesOrganization reports whether a call has lacked an organization, and the command now has the shop's only one.
+func (c *command) assumesOrganization(err error) bool {
+	invalid, ok := errors.AsType[*holdfast.Error](err)
+	if !ok || invalid.Field != organizationName || c.organization != "" {
+		return false
+	}
+	c.organization, _ = shopOrganization(c) // otherwise the first error stands
+	return c.organization != ""
 }

@@ -146,7 +146,7 @@ func drawEvent(w io.Writer, o organizer.Event) {
 			timezone.In(o.StartsAt.UnixMilli(), o.TimeZone).Format("Mon 2 January 2006, 15:04 MST"), "", "", o.Venue)
 	}
 	line := func(name, note any, n organizer.Counts) {
-		console.Row(w, name, note, n.Capacity, n.Free, n.Held, n.Paying, n.Sold, n.Blocked)
+		console.Row(w, name, note, n.Capacity, n.Available, n.Held, n.Paying, n.Sold, n.Blocked)
 	}
 	head := func(noun, note string) {
 		console.Row(w)
@@ -204,7 +204,7 @@ func drawDates(w io.Writer, o organizer.DateList) {
 		if e.StartsAt != nil {
 			starts = timezone.In(e.StartsAt.UnixMilli(), e.TimeZone).Format("Mon 2006-01-02 15:04")
 		}
-		console.Row(w, e.Name, starts, cmp.Or(e.Status, "-"), e.Sale, e.Total.Capacity, e.Total.Free, e.Total.Sold)
+		console.Row(w, e.Name, starts, cmp.Or(e.Status, "-"), e.Sale, e.Total.Capacity, e.Total.Available, e.Total.Sold)
 	}
 }
 

@@ -64,7 +64,7 @@ func planFiles(c *command, paths []string) (planned []plannedFile, _ error) {
 	if len(paths) == 0 {
 		return nil, c.usage("no file: give -f FILE")
 	}
-	files, err := readEventFiles(paths, c.InOrStdin(), c.ErrOrStderr())
+	files, err := readEventFiles(paths, c.InOrStdin(), c.ErrOrStderr(), savedVenues(c))
 	if err != nil {
 		return nil, err
 	}
@@ -141,7 +141,7 @@ func drawPlans(w io.Writer, o plans) {
 	for _, e := range o.Events {
 		console.Row(w, e.Name, e.Action, e.Capacity, e.Orders, e.Holds, e.Waiting)
 		for _, date := range e.Dates {
-			console.Row(w, "  "+date.Name, date.Action, "", "", "", "")
+			console.Row(w, "  "+date.Name, date.Action, "", "", "", "", date.Label)
 		}
 	}
 	for _, e := range o.Events {
@@ -157,7 +157,7 @@ func drawPlans(w io.Writer, o plans) {
 	for _, e := range o.Events {
 		if len(e.Impacts) > 0 {
 			console.Row(w)
-			console.Row(w, e.Name+`: people have tickets, so "event apply" needs a confirmation or --yes:`)
+			console.Row(w, e.Name+": "+whyConfirm(&e)+`"event apply" needs a confirmation or --yes:`)
 		}
 		for _, impact := range e.Impacts {
 			console.Row(w, "  "+impact.String())
@@ -268,8 +268,15 @@ func confirmPlan(c *command, plan *organizer.Plan, yes bool) error {
 		Op:      "apply " + plan.Name,
 		Outcome: holdfast.ConfirmationRequired,
 		Field:   plan.Impacts[0].Field,
-		Reason:  "people have tickets, so this needs a confirmation: " + plan.Impacts[0].Change,
+		Reason:  whyConfirm(plan) + "this needs a confirmation: " + plan.Impacts[0].Change,
 	}
+}
+
+func whyConfirm(plan *organizer.Plan) string {
+	if plan.Orders == 0 {
+		return ""
+	}
+	return "people have tickets, so "
 }
 
 type appliedEvent struct {
@@ -308,7 +315,7 @@ func applyFile(c *command, f *plannedFile) (applied []appliedEvent, err error) {
 	}
 	for _, e := range events {
 		applied = append(applied,
-			appliedEvent{Event: e.Event, Name: e.Name, Shard: e.Shard, Version: e.Version, Capacity: f.plan.Capacity})
+			appliedEvent{Event: e.Event, Name: e.Name, Shard: e.Shard, Version: e.Version, Capacity: e.Total.Capacity})
 	}
 	return applied, err
 }

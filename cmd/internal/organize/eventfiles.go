@@ -50,7 +50,7 @@ func eventSchema(a *cli.App) *command {
 // readEventFiles reads the event files at paths, each of which is a file or a folder. In a folder, it skips other YAML files,
 // such as seating plans. It fails if two files describe the same event. It writes a line to warnings for each
 // surprise in a file.
-func readEventFiles(paths []string, stdin io.Reader, warnings io.Writer) (files []cli.EventFile, err error) {
+func readEventFiles(paths []string, stdin io.Reader, warnings io.Writer, venues eventfile.SavedVenues) (files []cli.EventFile, err error) {
 	names := map[string]string{}
 	for _, path := range paths {
 		inside, err := eventFilesIn(path)
@@ -58,7 +58,7 @@ func readEventFiles(paths []string, stdin io.Reader, warnings io.Writer) (files 
 			return nil, cli.InvalidEventFile(err)
 		}
 		for _, name := range inside {
-			f, err := cli.LoadEventFile(name, stdin)
+			f, err := cli.LoadEventFile(name, stdin, venues)
 			if err != nil {
 				return nil, err
 			}

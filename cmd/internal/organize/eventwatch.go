@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
@@ -105,7 +106,7 @@ func (p *seatPrinter) print(c organizer.SeatChanges) error {
 			Paying:  p.counts[holdfast.Paying.String()],
 			Sold:    p.counts[holdfast.Sold.String()],
 			Blocked: p.counts[holdfast.Blocked.String()],
-		}))
+		}, eventspec.Available{Tickets: p.counts[holdfast.Free.String()]}))
 	}
 	if p.app.Format == console.FormatJSON {
 		return console.PrintLine(p.app.Out, line)
@@ -186,7 +187,7 @@ func drawOverview(w io.Writer, o organizer.Overview) {
 	fmt.Fprintf(w, "sales\t%d in the last minute  %s\n", o.SoldLastMinute, sparkline(o.Timeline.Sold))
 	var sold []rune
 	for _, n := range o.Sections {
-		sold = append(sold, bar(n.Sold, n.Sold+n.Held+n.Paying+n.Free))
+		sold = append(sold, bar(n.Sold, n.Sold+n.Held+n.Paying+n.Available))
 	}
 	console.Row(w, "sold by section", string(sold))
 	if q := o.Queue; q != nil {

@@ -40,6 +40,7 @@ ORDER is an order's id, or its short code such as K7M3QXA.`,
 	"review":       "Find touts among the buyers of a show, exclude them, and cancel their orders",
 	"translation":  "Translate an organization's own texts",
 	"user":         "Manage the people who work for an organization",
+	"venue":        "Save venues with their seating plans, and convert plans from and to the formats of other programs",
 	"webhook":      "Manage the addresses that are told of an organization's orders",
 }
 
@@ -119,7 +120,8 @@ func AddCommands(root *cobra.Command, a *cli.App) {
 		c.Use = strings.TrimSpace(name + " " + c.Use)
 		parent.AddCommand(c.Command)
 	}
-	root.AddCommand(loginCommand(a), logoutCommand(a), venueCommand(a.Console))
+	root.AddCommand(loginCommand(a), logoutCommand(a))
+	Group(root, "venue").AddCommand(venueImport(a.Console), venueExport(a.Console))
 }
 
 // Group returns the subcommand of root that has this name, such as "event". It adds it if there is none.

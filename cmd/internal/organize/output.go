@@ -43,6 +43,11 @@ func (c *command) printAs(row *organizer.Row, response any) error {
 			return saveFile(path, v)
 		}
 		return v.Write(c.app.Out)
+	case organizer.ExportedPlan:
+		if c.app.Format != console.FormatJSON {
+			_, err := io.WriteString(c.app.Out, v.File)
+			return err
+		}
 	case organizer.ExportedEvent: // tabs in the file must stay
 		if c.app.Format != console.FormatJSON {
 			_, err := io.WriteString(c.app.Out, v.File)

@@ -2,24 +2,20 @@ package organize
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/input/venue"
 )
-
-// venueCommand returns the "venue" command.
-func venueCommand(a *console.Console) *cobra.Command {
-	c := &cobra.Command{Use: "venue", Short: "Convert seating plans from and to the formats of other programs"}
-	c.AddCommand(venueImport(a), venueExport(a))
-	return c
-}
 
 const venueFormatHelp = "format of the other program: pretix (JSON of its seating plan editor), or csv (one line for each seat)"
 
@@ -32,9 +28,9 @@ func venueImport(a *console.Console) *cobra.Command {
 		Long: `Write a seating plan of another program as a plan for event files, which name it as venue.plan. The file - is standard
 input.
 
-The columns of a CSV file are section, row and seat, and optionally tier, x and y (neighbouring seats are 25 apart),
-aisle (yes: before this seat) and access (wheelchair or companion), in any order. Other columns are ignored. The lines
-are sorted by section and row, and list each row from one end to the other. Places without numbers have neither row nor
+The columns of a CSV file are section, row and seat, and optionally tier, x and y (in any unit: they are scaled), aisle
+(yes: before this seat), access (wheelchair or companion) and view (restricted), in any order. Other columns are ignored. The
+lines list the sections and rows from the best to the worst, and each row from one end to the other. Places without numbers have neither row nor
 seat. The file is in UTF-8 or UTF-16.
 
 Without a column aisle, seats are not sold as neighbours if their positions are far apart or their numbers jump.`,
@@ -141,4 +137,48 @@ func openInput(name string, stdin io.Reader) (io.ReadCloser, error) {
 		return io.NopCloser(stdin), nil
 	}
 	return os.Open(name)
+}
+
+func init() { screen(drawVenue) }
+
+func drawVenue(w io.Writer, v organizer.Venue) {
+	console.Row(w, "venue", v.Slug)
+	console.Row(w, "name", v.Name)
+	console.Row(w, "city", v.City)
+	console.Row(w, "address", v.Address)
+	console.Row(w, "time zone", v.TimeZone)
+	for _, p := range v.Plans {
+		console.Row(w, "plan", fmt.Sprintf("%s: capacity %d; %s", p.Name, p.Capacity, strings.Join(p.Tiers, ", ")))
+	}
+	for _, warning := range v.Warnings {
+		console.Row(w, "!", warning)
+	}
+}
+
+// savedVenues lets a file refer to saved venues while it is checked here. The cluster resolves them again.
+func savedVenues(c *command) eventfile.SavedVenues {
+	return func(organization, slug, plan string) (_ eventfile.Venue, _ *eventfile.Plan, err error) {
+		c.organization = ""
+		if session, _ := c.app.Session(); session == nil { // the calls below report an error
+			c.organization = organization
+			if organization == "" {
+				c.organization, err = shopOrganization(c)
+			}
+		}
+		if err != nil {
+			return eventfile.Venue{}, nil, err
+		}
+		all, err := call(c, organizer.ListVenues, organizer.None{})
+		if err != nil {
+			return eventfile.Venue{}, nil, err
+		}
+		return venue.Pick(all.Items, slug, plan, func(name string) (*eventfile.Plan, error) {
+			ref := organizer.SeatingPlanRef{VenueRef: organizer.VenueRef{Venue: slug}, Plan: name}
+			exported, err := call(c, organizer.ExportSeatingPlan, ref)
+			if err != nil {
+				return nil, err
+			}
+			return eventfile.ParsePlan(name, []byte(exported.File))
+		})
+	}
 }

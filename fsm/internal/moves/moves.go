@@ -23,6 +23,8 @@ type Move struct {
 	Event  holdfast.EventID
 	Number uint16           // counts the event's moves across all shards, from 1
 	To     holdfast.ShardID // the target shard
+	// With is the date of the same show whose Data has this event too; 0 if the move has its own.
+	With holdfast.EventID
 	// Organization owns the event. Only the source shard knows it.
 	Organization string
 	// Data is the exported event, and must not be modified. The source shard keeps it until the move is finished. On
@@ -75,6 +77,7 @@ func (t Table) Write(f *frame.Writer) {
 		f.U32(uint32(m.Event))
 		f.U16(m.Number)
 		f.U32(uint32(m.To))
+		f.U32(uint32(m.With))
 		f.U32(uint32(len(m.Data)))
 		f.Long(m.Data)
 		f.Text(m.Organization)
@@ -85,6 +88,7 @@ func (t Table) Write(f *frame.Writer) {
 func Read(f *frame.Reader) (t Table) {
 	for range f.Count("moves", Max) {
 		m := Move{Event: holdfast.EventID(f.U32()), Number: f.U16(), To: holdfast.ShardID(f.U32())}
+		m.With = holdfast.EventID(f.U32())
 		m.Data = f.Long(f.Count("bytes of an exported event", DataBytesMax))
 		m.Organization = f.Text(holdfast.NameBytesMax)
 		if m.Number == 0 || len(t) > 0 && t[len(t)-1].Event >= m.Event {

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/hex"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -28,21 +29,56 @@ func MailedCalendarType(file []byte) string {
 // durationDefault is the assumed length of an event without an end time.
 const durationDefault = 2 * time.Hour
 
-// Calendar returns the event as an iCalendar file (RFC 5545), or nil if it has no start time. The entry links to
-// address, the URL of the event or order, and has changedAt as its timestamp. version is the version of spec, which
-// lets calendar apps replace an older entry, or remove it if the event is cancelled. An event that lists days has an entry
-// for each: see OnDays.
+// A CalendarEntry is an event, or one day of a festival, in a calendar. It is never modified.
+type CalendarEntry struct {
+	spec      *eventspec.Spec
+	day       eventspec.Day // without a name for an event that lists no days
+	Withdrawn bool          // calendars should remove the entry, or show it as cancelled
+}
+
+// CalendarEntries returns the entries of an event, or none if it has no start time. An event that lists days has one for
+// each: see OnDays. Those of a cancelled event are withdrawn.
+func CalendarEntries(spec *eventspec.Spec) (entries []CalendarEntry) {
+	days := spec.Days
+	if d := &spec.Details; len(days) == 0 && d.Starts.IsSet() {
+		ends := cmp.Or(d.Ends.UnixMs, d.Starts.UnixMs+durationDefault.Milliseconds())
+		days = []eventspec.Day{{Starts: d.Starts, Ends: eventspec.LocalTime{UnixMs: ends}}}
+	}
+	for _, day := range days {
+		entries = append(entries, CalendarEntry{spec, day, spec.Status == eventspec.StatusCancelled})
+	}
+	return entries
+}
+
+// CalledOffEntries returns withdrawn entries for the days that the event has lost during its sale.
+func CalledOffEntries(spec *eventspec.Spec) (entries []CalendarEntry) {
+	for _, day := range spec.CalledOff {
+		entries = append(entries, CalendarEntry{spec, day, true})
+	}
+	return entries
+}
+
+// UID returns what calendars know the entry by, without the site's host. It outlasts a postponement and a new name.
+func (e CalendarEntry) UID() string {
+	if e.day.Name == "" {
+		return e.spec.Name
+	}
+	return e.spec.Name + "-" + hex.EncodeToString([]byte(e.day.Identity()))
+}
+
+// sequenceEpoch is the time from which SEQUENCE counts seconds. That fits the 31 bits of RFC 5545 until 2093.
+var sequenceEpoch = time.Date(2025, time.January, 1, 0, 0, 0, 0, time.UTC)
+
+// Calendar returns entries as an iCalendar file (RFC 5545), or nil if there are none. Of entries with one UID, the first
+// counts. Each links to its event's page on site, which may be empty. The entries must be true at the time now: calendars
+// let a later file replace an earlier one (RFC 5546).
 //
 // Times are in UTC, so that every calendar shows the right instant without knowing the rules of the venue's time zone.
-func Calendar(spec *eventspec.Spec, address string, version uint32, changedAt time.Time, l *locale.Locale) []byte {
-	d := &spec.Details
-	if !d.Starts.IsSet() {
+func Calendar(entries []CalendarEntry, site string, now time.Time, l *locale.Locale) []byte {
+	if len(entries) == 0 {
 		return nil
 	}
-	const layout = "20060102T150405Z"
-	at := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(layout) }
-	ends := d.Ends.UnixMs
-	ends = cmp.Or(ends, d.Starts.UnixMs+durationDefault.Milliseconds())
+	at := func(ms int64) string { return time.UnixMilli(ms).UTC().Format("20060102T150405Z") }
 	var b strings.Builder
 	line := func(name, value string) { writeFolded(&b, name+":"+value) }
 	text := func(name, value string) {
@@ -53,42 +89,43 @@ func Calendar(spec *eventspec.Spec, address string, version uint32, changedAt ti
 	line("BEGIN", "VCALENDAR")
 	line("VERSION", "2.0")
 	line("PRODID", "-//holdfast//tickets//EN")
-	method := "PUBLISH"
-	if spec.Status == eventspec.StatusCancelled {
-		method = "CANCEL"
+	if slices.ContainsFunc(entries, func(e CalendarEntry) bool { return !e.Withdrawn }) {
+		line("METHOD", "PUBLISH")
+	} else {
+		line("METHOD", "CANCEL")
 	}
-	line("METHOD", method)
-	site, _ := url.Parse(address)
-	days := spec.Days
-	if len(days) == 0 {
-		days = []eventspec.Day{{Starts: d.Starts, Ends: eventspec.LocalTime{UnixMs: ends}}}
+	host := "holdfast"
+	if u, err := url.Parse(site); err == nil && u.Host != "" {
+		host = u.Host
 	}
-	for i, day := range days {
-		title := Title(spec)
-		uidSuffix := ""
-		if day.Name != "" { // the name outlasts a postponement
-			title += ": " + day.Name
-			uidSuffix = "-" + hex.EncodeToString([]byte(day.Name))
+	for i, e := range entries {
+		if slices.ContainsFunc(entries[:i], func(earlier CalendarEntry) bool { return earlier.UID() == e.UID() }) {
+			continue
 		}
+		d := &e.spec.Details
 		line("BEGIN", "VEVENT")
-		text("UID", spec.Name+uidSuffix+"@"+cmp.Or(site.Host, "holdfast"))
-		line("DTSTAMP", changedAt.UTC().Format(layout))
-		line("SEQUENCE", strconv.FormatUint(uint64(version), 10))
-		line("DTSTART", at(day.Starts.UnixMs))
-		line("DTEND", at(day.Ends.UnixMs))
-		if spec.Status == eventspec.StatusCancelled {
+		text("UID", e.UID()+"@"+host)
+		line("DTSTAMP", at(now.UnixMilli()))
+		sequence := max(now.Unix()-sequenceEpoch.Unix(), 0)
+		if e.Withdrawn { // it must replace an entry that was written in the same second
+			sequence++
+		}
+		line("SEQUENCE", strconv.FormatInt(sequence, 10))
+		line("DTSTART", at(e.day.Starts.UnixMs))
+		line("DTEND", at(e.day.Ends.UnixMs))
+		if e.Withdrawn {
 			line("STATUS", "CANCELLED")
 		}
 		if d.Contact.Mail != "" { // RFC 5546: calendars accept a change only from the entry's organizer
 			line("ORGANIZER", "mailto:"+d.Contact.Mail)
 		}
-		text("SUMMARY", title)
-		text("LOCATION", Where(spec))
-		if d.Doors.IsSet() && i == 0 {
-			text("DESCRIPTION", l.Text("Doors open at {value}", "value", TimeOfDay(d.Doors, spec, l)))
+		text("SUMMARY", strings.TrimSuffix(Title(e.spec)+": "+e.day.Name, ": "))
+		text("LOCATION", Where(e.spec))
+		if d.Doors.IsSet() && e.day.Starts.UnixMs == d.Starts.UnixMs {
+			text("DESCRIPTION", l.Text("Doors open at {value}", "value", TimeOfDay(d.Doors, e.spec, l)))
 		}
-		if site.Host != "" { // omit the URL if no public address is configured, as in tests and demos
-			line("URL", address)
+		if site != "" { // people share entries, so it is not the link to an order
+			line("URL", site+"/e/"+url.PathEscape(e.spec.Name))
 		}
 		line("END", "VEVENT")
 	}

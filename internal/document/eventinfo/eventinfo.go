@@ -66,10 +66,38 @@ func TimeOfDay(t eventspec.LocalTime, spec *eventspec.Spec, l *locale.Locale) st
 }
 
 // Where returns the venue with its address; empty if none is set.
-func Where(spec *eventspec.Spec) string {
-	v := spec.Details.Venue
-	return strings.Trim(v.Name+", "+v.Address, ", ")
+func Where(spec *eventspec.Spec) string { return Place(spec.Details.Venue) }
+
+// Place returns a venue with its address, and its city unless the address has that.
+func Place(v eventspec.Venue) string { return joinNames(v.Name, PostalAddress(v)) }
+
+// PostalAddress returns a venue's address, with its city.
+func PostalAddress(v eventspec.Venue) string {
+	if strings.Contains(v.Address, v.City) {
+		return v.Address
+	}
+	return joinNames(v.Address, v.City)
 }
+
+// CityAndVenue returns the short name of the event's venue, such as "Leeds, City Hall".
+func CityAndVenue(spec *eventspec.Spec) string { return spec.Details.Venue.ShortName() }
+
+// WhenAndWhere names a date of a show, such as "Friday, 12 March 2027, 19:30 · Leeds, City Hall".
+func WhenAndWhere(spec *eventspec.Spec, l *locale.Locale) string {
+	return strings.Trim(When(spec, l)+" · "+CityAndVenue(spec), " ·")
+}
+
+// SamePlace reports whether two dates are in one city or, if one names no city, at one venue.
+func SamePlace(a, b *eventspec.Spec) bool {
+	x := a.Details.Venue
+	y := b.Details.Venue
+	if x.City != "" && y.City != "" {
+		return strings.EqualFold(x.City, y.City)
+	}
+	return x.Name == y.Name && x.Address == y.Address
+}
+
+func joinNames(a, b string) string { return strings.Trim(a+", "+b, ", ") }
 
 // Date formats a Unix time in milliseconds in the venue's local time, such as "Friday, 12 March 2027, 19:30". It
 // returns "" for 0.

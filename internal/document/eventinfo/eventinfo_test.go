@@ -71,7 +71,7 @@ func TestOtherDaysAreNamed(t *testing.T) {
 	}
 	spec := hamlet()
 	spec.Details.Doors.Local = "2027-03-11 18:00"
-	entry := string(Calendar(spec, "", 1, time.Now(), locale.Find("de")))
+	entry := string(Calendar(CalendarEntries(spec), "", time.Now(), locale.Find("de")))
 	if !strings.Contains(entry, `Einlass ab Donnerstag\, 11. März\, 18:00 Uhr`) {
 		t.Errorf("the doors of the day before:\n%s", entry)
 	}
@@ -80,16 +80,16 @@ func TestOtherDaysAreNamed(t *testing.T) {
 func TestCalendarEntry(t *testing.T) {
 	german := locale.Find("de")
 	want := "BEGIN:VCALENDAR\r\nVERSION:2.0\r\nPRODID:-//holdfast//tickets//EN\r\nMETHOD:PUBLISH\r\nBEGIN:VEVENT\r\n" +
-		"UID:hamlet@tickets.example\r\nDTSTAMP:20270101T000000Z\r\nSEQUENCE:3\r\nDTSTART:20270312T183000Z\r\nDTEND:20270312T203000Z\r\nSUMMARY:Hamlet\r\n" +
+		"UID:hamlet@tickets.example\r\nDTSTAMP:20270101T000000Z\r\nSEQUENCE:63072000\r\nDTSTART:20270312T183000Z\r\nDTEND:20270312T203000Z\r\nSUMMARY:Hamlet\r\n" +
 		`LOCATION:Stadttheater\, Theaterplatz 1\, 10115 Berlin\; Germany` + "\r\nDESCRIPTION:Einlass ab 18:45 Uhr\r\nURL:https://tickets.example/e/hamlet\r\nEND:VEVENT\r\nEND:VCALENDAR\r\n"
 	got := string(
-		Calendar(hamlet(), "https://tickets.example/e/hamlet", 3, time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), german))
+		Calendar(CalendarEntries(hamlet()), "https://tickets.example", time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), german))
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 	long := hamlet()
 	long.Title = strings.Repeat("Ä", 60)
-	folded := string(Calendar(long, "https://tickets.example/e/hamlet", 3, time.Now(), german))
+	folded := string(Calendar(CalendarEntries(long), "https://tickets.example", time.Now(), german))
 	for line := range strings.SplitSeq(folded, "\r\n") {
 		if len(line) > 75 {
 			t.Errorf("a line has %d bytes: %s", len(line), line)
@@ -99,7 +99,7 @@ func TestCalendarEntry(t *testing.T) {
 		t.Errorf("folding changed the title:\n%s", folded)
 	}
 	long.Details.Starts = eventspec.LocalTime{}
-	if Calendar(long, "", 1, time.Now(), german) != nil {
+	if Calendar(CalendarEntries(long), "", time.Now(), german) != nil {
 		t.Error("an event without a date has an entry")
 	}
 }
@@ -122,7 +122,7 @@ func TestDescriptionIsASafeSubset(t *testing.T) {
 
 func TestStructuredDataNamesDatePlaceAndOffers(t *testing.T) {
 	got := StructuredData(hamlet(), "https://t.example/e/hamlet", "",
-		[]Offer{{"Stalls", holdfast.Money{AmountMinor: 4950, Currency: "eur"}, true, false}})
+		[]Offer{{"Stalls", holdfast.Money{AmountMinor: 4950, Currency: "eur"}, InStock, 0}})
 	offer := got["offers"].([]any)[0].(map[string]any)
 	if got["startDate"] != "2027-03-12T19:30:00+01:00" || got["doorTime"] != "2027-03-12T18:45:00+01:00" ||
 		got["location"].(map[string]any)["name"] != "Stadttheater" ||
@@ -148,5 +148,17 @@ func TestEventsThatAreOver(t *testing.T) {
 	if spec.IsOver(starts.Add(time.Hour).UnixMilli()) || !spec.IsOver(starts.Add(3*time.Hour).UnixMilli()) ||
 		new(eventspec.Spec).IsOver(starts.UnixMilli()) {
 		t.Error("an event is over at its end")
+	}
+}
+
+func TestTheWordsOfHTMLInADescriptionStay(t *testing.T) {
+	for description, want := range map[string]string{
+		"<ul>\n<li>Gates at <b>10:00</b></li><li>Last entry</li>\n</ul>\n\nBring a torch.": "Gates at 10:00\nLast entry\nBring a torch.",
+		"With <special guest> and <b>friends</b>":                                          "With <special guest> and friends",
+		"<div>&lt;b&gt;<script>hidden()</script></div>":                                    "<b>",
+	} {
+		if got := PlainText(description); got != want {
+			t.Errorf("%q reads %q, want %q", description, got, want)
+		}
 	}
 }

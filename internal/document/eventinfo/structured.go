@@ -10,11 +10,21 @@ import (
 
 // An Offer is one price category in the structured data that describes an event to search engines.
 type Offer struct {
-	Name      string
-	Price     holdfast.Money
-	Available bool
-	MoreLater bool // more tickets of the event go on sale later
+	Name         string
+	Price        holdfast.Money
+	Availability ItemAvailability // empty before the public sale
+	ValidFromMs  int64            // when the public sale opens, in Unix milliseconds; 0 if it has opened, or the time is not known
 }
+
+// ItemAvailability is a value of the schema.org enumeration of that name.
+type ItemAvailability string
+
+// The availabilities of an offer.
+const (
+	InStock    ItemAvailability = "https://schema.org/InStock"
+	OutOfStock ItemAvailability = "https://schema.org/OutOfStock" // for now
+	SoldOut    ItemAvailability = "https://schema.org/SoldOut"
+)
 
 // StructuredData returns the event in schema.org format, for search engines. It returns nil if the event lacks a date
 // or a venue, since both are required. picture is a URL and may be empty.
@@ -30,7 +40,7 @@ func StructuredData(spec *eventspec.Spec, url, picture string, offers []Offer) m
 		"url":                 url,
 		"eventStatus":         "https://schema.org/EventScheduled",
 		"eventAttendanceMode": "https://schema.org/OfflineEventAttendanceMode",
-		"location":            map[string]any{"@type": "Place", "name": d.Venue.Name, "address": d.Venue.Address},
+		"location":            map[string]any{"@type": "Place", "name": d.Venue.Name, "address": PostalAddress(d.Venue)},
 	}
 	for name, at := range map[string]eventspec.LocalTime{"startDate": d.Starts, "doorTime": d.Doors, "endDate": d.Ends} {
 		if at.IsSet() {
@@ -47,7 +57,7 @@ func StructuredData(spec *eventspec.Spec, url, picture string, offers []Offer) m
 		event["image"] = []string{picture}
 	}
 	if d.Description != "" {
-		event["description"] = d.Description
+		event["description"] = PlainText(d.Description)
 	}
 	var performers []any
 	for _, name := range d.Performers {
@@ -61,22 +71,24 @@ func StructuredData(spec *eventspec.Spec, url, picture string, offers []Offer) m
 	}
 	var all []any
 	for _, o := range offers {
-		availability := "https://schema.org/SoldOut"
-		if o.Available {
-			availability = "https://schema.org/InStock"
-		} else if o.MoreLater {
-			availability = "https://schema.org/OutOfStock"
-		}
-		all = append(all, map[string]any{
+		offer := map[string]any{
 			"@type":         "Offer",
 			"name":          o.Name,
 			"price":         o.Price.Decimal(),
 			"priceCurrency": strings.ToUpper(string(o.Price.Currency)),
-			"availability":  availability,
 			"url":           url,
-		})
+		}
+		if o.Availability != "" {
+			offer["availability"] = string(o.Availability)
+		}
+		if o.ValidFromMs != 0 {
+			offer["validFrom"] = VenueTime(eventspec.LocalTime{UnixMs: o.ValidFromMs}, spec.TimeZone.Name).Format(time.RFC3339)
+		}
+		all = append(all, offer)
 	}
-	event["offers"] = all
+	if all != nil {
+		event["offers"] = all
+	}
 	return event
 }
 

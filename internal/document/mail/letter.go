@@ -26,14 +26,15 @@ type Letter struct {
 	// Organization owns the event that the letter is about. It is empty if there is no such event.
 	Organization string
 
-	Subject    string
-	Heading    string // default: Subject
-	Greeting   string // if it is set, the mail ends with the organizer's signature
-	Paragraphs []string
-	Code       string       // to be typed elsewhere; shown large
-	Note       string       // set apart, below the buttons
-	Buttons    []brand.Link // the text form prints their addresses
-	Footnote   string       // why the reader gets this mail
+	Subject       string
+	Heading       string // default: Subject
+	Greeting      string // if it is set, the mail ends with the organizer's signature
+	Paragraphs    []string
+	Code          string       // to be typed elsewhere; shown large
+	Note          string       // set apart, below the buttons
+	Buttons       []brand.Link // the text form prints their addresses
+	Footnote      string       // why the reader gets this mail
+	BallotReceipt []byte       // see Message
 	// HasSecret keeps replies from the organizer, because a reply quotes the link or the code in the mail.
 	HasSecret bool
 }
@@ -42,6 +43,7 @@ type Letter struct {
 func (l Letter) To(recipient person.Person) (Message, error) {
 	message, err := render(messageView{Letter: l})
 	message.To = recipient
+	message.BallotReceipt = l.BallotReceipt
 	if l.HasSecret {
 		message.ReplyTo = email.Address{}
 	}

@@ -34,6 +34,8 @@ type Message struct {
 	HTML     string // may be empty
 	// Calendar is an iCalendar file that is attached; may be empty.
 	Calendar []byte
+	// BallotReceipt is a JSON file that is attached; may be empty.
+	BallotReceipt []byte
 	// Tickets is a PDF that is attached under the name TicketsName; may be empty.
 	Tickets     []byte
 	TicketsName string

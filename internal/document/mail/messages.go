@@ -247,9 +247,7 @@ func compose(
 	for _, paragraph := range texts.paragraphs {
 		v.Paragraphs = append(v.Paragraphs, tr.Text(paragraph))
 	}
-	for _, t := range data.Tickets {
-		v.days |= t.Days
-	}
+	v.days = data.Days()
 	if reason != holdfast.NotificationMessage { // its reader may have several orders
 		v.Order = data.Code.String()
 		v.Total = tr.Money(data.Total)
@@ -334,13 +332,15 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 	if message, err = render(v); err != nil {
 		return message, err
 	}
-	if isNew || isCancellation || reason == holdfast.NotificationPostponed || reason == holdfast.NotificationExchanged ||
-		reason == holdfast.NotificationVenueChanged ||
-		reason == holdfast.NotificationEventChanged {
-		// People share calendar entries, so the entry links to the event page. A link to the order would give others
-		// access to the tickets.
-		message.Calendar = eventinfo.Calendar(visit, site+"/e/"+data.EventName, data.EventVersion, data.SoldAt, tr)
+	var entries []eventinfo.CalendarEntry
+	switch {
+	case isNew, reason == holdfast.NotificationExchanged:
+		entries = eventinfo.CalendarEntries(visit)
+	case isCancellation, reason == holdfast.NotificationPostponed, reason == holdfast.NotificationVenueChanged,
+		reason == holdfast.NotificationEventChanged:
+		entries = append(eventinfo.CalendarEntries(visit), eventinfo.CalledOffEntries(data.Spec)...)
 	}
+	message.Calendar = eventinfo.Calendar(append(entries, data.withdrawn...), site, time.Now(), tr)
 	return message, nil
 }
 
@@ -350,7 +350,7 @@ func (v *messageView) addReservations(data *messageData) {
 		if t.Extra || !t.Valid() && t.Status != holdfast.TicketEventCancelled {
 			continue
 		}
-		if r := eventinfo.Reservation(data.Spec, v.Site+"/e/"+data.EventName, t.Name, t.SeatName, v.holder); r != nil {
+		if r := eventinfo.Reservation(eventinfo.OnDays(data.Spec, t.Days), v.Site+"/e/"+data.EventName, t.Name, t.SeatName, v.holder); r != nil {
 			v.Reservations = append(v.Reservations, r)
 		}
 	}

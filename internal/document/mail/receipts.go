@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/document/receipt"
@@ -121,6 +122,9 @@ func (r *Receipts) composeForBuyer(ctx context.Context, n ordersummary.Notificat
 			return message, false, err
 		}
 	}
+	if data.withdrawn, err = r.withdrawnEntries(ctx, n, data); err != nil {
+		return message, false, err
+	}
 	message, ok, err = compose(data, n.Reason, to.Name, l)
 	if err == nil && ok && slices.Contains(reasonsWithTickets, n.Reason) {
 		err = r.attachTickets(ctx, &message, n.Event, data, ticket.Holder{Person: to}, l)
@@ -132,6 +136,52 @@ func (r *Receipts) composeForBuyer(ctx context.Context, n ordersummary.Notificat
 		message.InvoiceName = file.Name
 	}
 	return message, ok, err
+}
+
+// withdrawnEntries returns the calendar entries of the tickets whose end a notification tells of, except those for which the
+// buyer has another ticket, in any order.
+func (r *Receipts) withdrawnEntries(ctx context.Context, n ordersummary.Notification, data *messageData) (
+	withdrawn []eventinfo.CalendarEntry, err error) {
+	ended := data.Summary
+	order, _ := data.Source()
+	switch origin := order.LinkTo(holdfast.Origin); {
+	case n.Reason == holdfast.NotificationExchanged && origin != nil:
+		if ended, err = r.cfg.Orders.Summary(ctx, holdfast.EventRef{ID: origin.Event}, origin.Order); err != nil {
+			return nil, err
+		}
+		order, _ = ended.Source()
+	case !slices.Contains(reasonsThatEndTickets, n.Reason):
+		return nil, nil
+	}
+	entriesOf := func(t holdfast.Ticket) []eventinfo.CalendarEntry {
+		if t.Extra {
+			return nil
+		}
+		return eventinfo.CalendarEntries(eventinfo.OnDays(ended.Spec, t.Days))
+	}
+	for _, t := range order.Tickets {
+		if !t.Valid() {
+			withdrawn = append(withdrawn, entriesOf(t)...)
+		}
+	}
+	if len(withdrawn) == 0 {
+		return nil, nil
+	}
+	held, err := r.cfg.Orders.ValidTicketsOfBuyer(ctx, &order)
+	for _, t := range held {
+		for _, kept := range entriesOf(t) {
+			withdrawn = slices.DeleteFunc(withdrawn, func(e eventinfo.CalendarEntry) bool { return e.UID() == kept.UID() })
+		}
+	}
+	for i := range withdrawn {
+		withdrawn[i].Withdrawn = true
+	}
+	return withdrawn, err
+}
+
+// reasonsThatEndTickets are the emails after which some tickets of the order may be void for good.
+var reasonsThatEndTickets = []holdfast.NotificationReason{
+	holdfast.NotificationRefunded, holdfast.NotificationCancelled, holdfast.NotificationBanned, holdfast.NotificationDisputeLost,
 }
 
 // reasonsWithTickets are the mails that have the tickets as a PDF, because what is printed on them is new.
@@ -184,7 +234,8 @@ type messageData struct {
 	amount    holdfast.Money
 	refund    uint16
 	words     Words
-	documents []holdfast.Receipt // the invoice and its credit notes, if they are attached
+	documents []holdfast.Receipt        // the invoice and its credit notes, if they are attached
+	withdrawn []eventinfo.CalendarEntry // those for which the buyer has no ticket any more
 }
 
 // readMessageData reads the order or waitlist offer that a notification refers to. It returns nil if no mail should be

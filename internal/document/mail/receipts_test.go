@@ -387,6 +387,7 @@ func TestACancellationRemovesWhatTheTicketsMailHasAdded(t *testing.T) {
 	must(t, receipts.Send(t.Context(), s.cause))
 
 	var got []string
+	sequence := 0
 	for _, m := range slices.Backward(box.Messages()) {
 		var reservations []struct {
 			Type              string `json:"@type"`
@@ -397,13 +398,18 @@ func TestACancellationRemovesWhatTheTicketsMailHasAdded(t *testing.T) {
 		_, script, _ := strings.Cut(m.HTML, `<script type="application/ld+json">`)
 		script, _, _ = strings.Cut(script, "</script>")
 		must(t, json.Unmarshal([]byte(script), &reservations))
-		entry := regexp.MustCompile(`(?m)^(METHOD|UID|SEQUENCE):\S+`).FindAllString(string(m.Calendar), -1)
+		before := sequence
+		_, rest, _ := strings.Cut(string(m.Calendar), "SEQUENCE:")
+		if _, err := fmt.Sscan(rest, &sequence); err != nil || sequence <= before {
+			t.Errorf("SEQUENCE is %d after %d: %v", sequence, before, err)
+		}
+		entry := regexp.MustCompile(`(?m)^(METHOD|UID):\S+`).FindAllString(string(m.Calendar), -1)
 		got = append(got, fmt.Sprint(m.Subject, entry, len(reservations), reservations[0]))
 	}
 	want := []string{
-		"Your tickets for Spring <Concert>[METHOD:PUBLISH UID:concert@tickets.example SEQUENCE:2] 2 {EventReservation " +
+		"Your tickets for Spring <Concert>[METHOD:PUBLISH UID:concert@tickets.example] 2 {EventReservation " +
 			"https://schema.org/ReservationConfirmed {Spring <Concert> 2091-05-10T20:00:00+02:00} {{3}}}",
-		"Spring <Concert> on 10 May 2091 is cancelled[METHOD:CANCEL UID:concert@tickets.example SEQUENCE:3] 2 " +
+		"Spring <Concert> on 10 May 2091 is cancelled[METHOD:CANCEL UID:concert@tickets.example] 2 " +
 			"{EventReservation https://schema.org/ReservationCancelled {Spring <Concert> 2091-05-10T20:00:00+02:00} {{3}}}",
 	}
 	if !slices.Equal(got, want) {

@@ -194,6 +194,9 @@ func (s *SMTP) Deliver(ctx context.Context, message Message) error {
 		m.AttachReadSeeker(message.InvoiceName, bytes.NewReader(message.Invoice),
 			gomail.WithFileContentType(ticket.PDFType))
 	}
+	if message.BallotReceipt != nil {
+		m.AttachReadSeeker("receipt.json", bytes.NewReader(message.BallotReceipt), gomail.WithFileContentType("application/json"))
+	}
 	if message.Calendar != nil {
 		m.AttachReadSeeker("event.ics", bytes.NewReader(message.Calendar),
 			gomail.WithFileContentType(gomail.ContentType(eventinfo.MailedCalendarType(message.Calendar))))

@@ -27,9 +27,8 @@ type Summary struct {
 	Event     holdfast.EventID
 	EventName string // the event's short name, as used in URLs
 	Title     string // display title
-	// Spec holds the event's settings and must not be modified. EventVersion increases when they change.
+	// Spec holds the event's settings and must not be modified.
 	Spec          *eventspec.Spec
-	EventVersion  uint32
 	Order         holdfast.OrderID
 	Code          holdfast.OrderCode
 	TicketVersion uint16 // incremented each time the tickets are reissued
@@ -60,13 +59,27 @@ func (s Summary) WithTexts(spec *eventspec.Spec) Summary {
 	if spec == s.Spec {
 		return s
 	}
-	other := New(s.order, *spec, s.layout.WithNames(spec))
-	other.EventVersion = s.EventVersion
-	return other
+	return New(s.order, *spec, s.layout.WithNames(spec))
 }
 
 // Source returns the order that the summary was built from, and the layout of its event.
 func (s Summary) Source() (holdfast.Order, *eventspec.Layout) { return s.order, s.layout }
+
+// Days returns the days of a festival that the order is about: those of its valid tickets or, if there are none, of all its
+// tickets. Add-ons count only if it has nothing else.
+func (s Summary) Days() holdfast.DaySet {
+	var valid, tickets, all holdfast.DaySet
+	for _, t := range s.Tickets {
+		all |= t.Days
+		if !t.Extra {
+			tickets |= t.Days
+		}
+		if !t.Extra && t.Valid() {
+			valid |= t.Days
+		}
+	}
+	return cmp.Or(valid, tickets, all)
+}
 
 // TicketsValid reports whether at least one ticket of the order is valid.
 func (s Summary) TicketsValid() bool { return slices.ContainsFunc(s.Tickets, Ticket.Valid) }
@@ -111,9 +124,21 @@ func (reader *OrderReader) Summary(ctx context.Context, ref holdfast.EventRef, i
 	if err != nil {
 		return Summary{}, err
 	}
-	s := New(order, event.Spec, event.Layout)
-	s.EventVersion = event.Version
-	return s, nil
+	return New(order, event.Spec, event.Layout), nil
+}
+
+// ValidTicketsOfBuyer reads the valid tickets of an order, and of the event's other orders with its email address.
+func (reader *OrderReader) ValidTicketsOfBuyer(ctx context.Context, order *holdfast.Order) ([]holdfast.Ticket, error) {
+	tickets := slices.Clone(order.Tickets)
+	if order.MailHash != (holdfast.MailHash{}) {
+		for other, err := range reader.client.OrdersOf(ctx, holdfast.EventRef{ID: order.ID.Event()}, order.MailHash) {
+			if err != nil {
+				return nil, err
+			}
+			tickets = append(tickets, other.Tickets...)
+		}
+	}
+	return slices.DeleteFunc(tickets, func(t holdfast.Ticket) bool { return !t.Valid() }), nil
 }
 
 // Receipts reads the documents of an order, oldest first.

@@ -14,12 +14,12 @@ import (
 // Ticket is a ticket with the names that people know it by.
 type Ticket struct {
 	holdfast.Ticket
-	Name              string // see TicketName
-	Label             string // such as "Stalls, row C, seat 12", with the price type in parentheses if the event has any
-	PriceType         string // empty for an extra, and if the event has no price types
-	SeatName          eventspec.SeatName
-	IsWheelchairSpace bool
-	location          eventspec.SeatLocation
+	Name                                 string // see TicketName
+	Label                                string // such as "Stalls, row C, seat 12", with the price type in parentheses if the event has any
+	PriceType                            string // empty for an extra, and if the event has no price types
+	SeatName                             eventspec.SeatName
+	IsWheelchairSpace, HasRestrictedView bool
+	location                             eventspec.SeatLocation
 }
 
 // NewTicket names a ticket of the order with the given code.
@@ -31,6 +31,7 @@ func NewTicket(layout *eventspec.Layout, code holdfast.OrderCode, t holdfast.Tic
 	out.SeatName, _ = layout.SeatName(t.Seat)
 	out.location, _ = layout.SeatLocation(t.Seat)
 	out.IsWheelchairSpace = layout.IsWheelchairSpace(t.Seat)
+	out.HasRestrictedView = layout.HasRestrictedView(t.Seat)
 	out.Label = layout.Label(t.Seat) + out.suffix(locale.English)
 	return out
 }
@@ -72,13 +73,19 @@ func (t Ticket) LabelIn(l *locale.Locale) string {
 	if t.SeatName.Number == "" {
 		return t.Label
 	}
-	return l.Text("{section}, row {row}, seat {seat}", "section", t.SeatName.Section, "row", t.SeatName.Row,
-		"seat", t.SeatName.Number) + t.suffix(l)
+	text := locale.Message("{section}, row {row}, seat {seat}")
+	if t.SeatName.RowNamesItself() {
+		text = locale.Message("{section}, {row}, seat {seat}")
+	}
+	return l.Text(text, "section", t.SeatName.Section, "row", t.SeatName.Row, "seat", t.SeatName.Number) + t.suffix(l)
 }
 
 func (t Ticket) suffix(l *locale.Locale) (text string) {
 	if t.IsWheelchairSpace {
 		text = " (" + l.Text("wheelchair space") + ")"
+	}
+	if t.HasRestrictedView {
+		text += " (" + l.Text("restricted view") + ")"
 	}
 	if t.PriceType != "" {
 		text += " (" + t.PriceType + ")"

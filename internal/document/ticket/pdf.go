@@ -206,7 +206,7 @@ func (s *sheet) drawA4(t Printable) error {
 		y = d.Text(left, y+2, width, plain, l.Text("Doors open at {value}", "value", doors))
 	}
 	y = d.Text(left, y+gap/2, width, pdf.Style{Size: 11, Bold: true, Colour: ink, Lines: 2}, details.Venue.Name)
-	y = d.Text(left, y, width, plain, details.Venue.Address) + padding - 4
+	y = d.Text(left, y, width, plain, eventinfo.PostalAddress(details.Venue)) + padding - 4
 	d.Dashes(margin, y, cardWidth, border)
 	y += padding
 

@@ -185,9 +185,13 @@ func (t Printable) SeatFields(l *locale.Locale) []Field {
 	if t.Extra {
 		section = l.Text("Voucher, no admission")
 	}
+	row := l.Text("Row")
+	if t.SeatName.RowNamesItself() {
+		row = l.Text("Location")
+	}
 	return withValues([]Field{
 		{"section", section, t.SeatName.Section},
-		{"row", l.Text("Row"), t.SeatName.Row},
+		{"row", row, t.SeatName.Row},
 		{"seat", l.Text("Seat"), t.SeatName.Number},
 	})
 }
@@ -198,15 +202,18 @@ func (t Printable) HolderFields(l *locale.Locale) []Field {
 	if t.Price != (holdfast.Money{}) {
 		price = l.Money(t.Price)
 	}
-	place := ""
+	var place []string
 	if t.IsWheelchairSpace {
-		place = l.Text("Wheelchair space")
+		place = append(place, l.Text("Wheelchair space"))
+	}
+	if t.HasRestrictedView {
+		place = append(place, l.Text("Restricted view"))
 	}
 	return withValues([]Field{
 		{"holder", l.Text("Name"), t.Holder},
 		{"price", l.Text("Price"), price},
 		{"type", l.Text("Ticket type"), t.PriceType},
-		{"place", l.Text("Kind of seat"), place},
+		{"place", l.Text("Kind of seat"), strings.Join(place, ", ")},
 	})
 }
 

@@ -13,9 +13,9 @@ import (
 // This file puts the rows and sections of a drawing in the order in which the best seats are sold. An editor of plans
 // writes them as they were drawn.
 
-// sortByStage puts the rows of each section, and then the sections, in the order of their nearest seat's distance from
-// the stage. Every row must have points. It reports whether the plan has a stage.
-func sortByStage(spec *eventspec.Spec) bool {
+// SortByStage puts the rows of each section, and then the sections, in the order of their nearest seat's distance from
+// the stage. Every row must have points. General admission comes last. It reports whether the plan has a stage.
+func SortByStage(spec *eventspec.Spec) bool {
 	at := slices.IndexFunc(spec.Shapes, func(s eventspec.Shape) bool { return floorplan.IsStage(s.Text) })
 	if at < 0 {
 		return false
@@ -25,7 +25,13 @@ func sortByStage(spec *eventspec.Spec) bool {
 	for _, section := range spec.Sections {
 		slices.SortStableFunc(section.Rows, compareRows)
 	}
-	slices.SortStableFunc(spec.Sections, func(a, b eventspec.Section) int { return compareRows(a.Rows[0], b.Rows[0]) })
+	front := func(s eventspec.Section) eventspec.Row {
+		if s.General() {
+			return eventspec.Row{}
+		}
+		return s.Rows[0]
+	}
+	slices.SortStableFunc(spec.Sections, func(a, b eventspec.Section) int { return compareRows(front(a), front(b)) })
 	return true
 }
 

@@ -19,7 +19,9 @@ import (
 
 // columns lists the columns of a CSV seating plan. The file has one line per seat. General admission sections have one
 // line per ticket, with empty row and seat columns.
-var columns = []string{"section", "row", "seat", "tier", "x", "y", "aisle", "access"}
+var columns = []string{"section", "row", "seat", "tier", "x", "y", "aisle", "access", "view"}
+
+const restrictedView = "restricted"
 
 var accessNames = []string{
 	eventspec.OrdinarySeat:    "",
@@ -60,6 +62,10 @@ func ImportCSV(in io.Reader, out *eventfile.PlanWriter) error {
 	if len(c.errs) > 0 {
 		return joinErrors(c.errs)
 	}
+	if c.seatedSections > 1 {
+		out.Warn("the file has no stage, so the order of its lines decides which seats are best, beginning with %q: "+
+			"sort it, or place the stage on the seat map in the dashboard", c.firstSeated)
+	}
 	return out.Close(&eventfile.Plan{})
 }
 
@@ -76,15 +82,19 @@ type csvImport struct {
 	row      string
 	labels   map[string]bool // seat labels seen in the current row
 	seats    []eventspec.Seat
-	points   []eventspec.Point
+	points   []position
 	units    int
 	rowCount int
+
+	scale          float64 // of all positions; 0 until a row has shown how far apart neighbours are
+	seatedSections int
+	firstSeated    string
 }
 
 type csvRow struct {
 	label  string
 	seats  []eventspec.Seat
-	points []eventspec.Point
+	points []position // in the file's unit
 }
 
 // readColumns reads the line with the names of the columns.
@@ -194,6 +204,13 @@ func (c *csvImport) describeSeat(record []string, seat eventspec.Seat) error {
 		return fmt.Errorf("access is %q, not wheelchair, companion or empty", c.text(record, "access"))
 	}
 	seat.Access = eventspec.SeatAccess(access)
+	switch view := strings.ToLower(c.text(record, "view")); view {
+	case "":
+	case restrictedView:
+		seat.RestrictedView = true
+	default:
+		return fmt.Errorf("view is %q, not %s or empty", view, restrictedView)
+	}
 	switch aisle := strings.ToLower(c.text(record, "aisle")); aisle {
 	case "", "no", "0", "false":
 	case "yes", "1", "true", "x":
@@ -215,14 +232,14 @@ func (c *csvImport) describeSeat(record []string, seat eventspec.Seat) error {
 	return nil
 }
 
-func parsePoint(x, y string) (eventspec.Point, error) {
+func parsePoint(x, y string) (position, error) {
 	a, err1 := strconv.ParseFloat(strings.Replace(x, ",", ".", 1), 64)
 	b, err2 := strconv.ParseFloat(strings.Replace(y, ",", ".", 1), 64)
 	if err1 != nil || err2 != nil || !(math.Max(math.Abs(a), math.Abs(b)) <= eventspec.CoordinateMax/10) {
-		return eventspec.Point{}, fmt.Errorf("%q, %q is not a position of two numbers up to %d",
+		return position{}, fmt.Errorf("%q, %q is not a position of two numbers up to %d",
 			x, y, eventspec.CoordinateMax/10)
 	}
-	return pointOf(a, b), nil
+	return position{a, b}, nil
 }
 
 func pointOf(x, y float64) eventspec.Point {
@@ -239,12 +256,46 @@ func (c *csvImport) endRow() {
 	c.labels = map[string]bool{}
 }
 
+// findScale sets the scale of all positions from the first section that has any.
+func (c *csvImport) findScale(rows []csvRow) {
+	var distances []float64
+	for _, row := range rows {
+		for i := 1; i < len(row.points); i++ {
+			distances = append(distances, 10*math.Hypot(row.points[i].X-row.points[i-1].X, row.points[i].Y-row.points[i-1].Y))
+		}
+	}
+	if c.scale == 0 && len(rows) > 0 && len(rows[0].points) > 0 {
+		c.scale = 1
+		apart := median(distances)
+		const samplesMin = 3 // fewer long distances may all be aisles
+		isSparse := apart > farDistance && len(distances) >= samplesMin
+		if isSparse || apart > 0 && apart < overlapDistance {
+			c.scale = seatDistance / apart
+			c.out.Warn("neighbouring seats were %.4g apart, so all positions were scaled by %.3g", apart/10, c.scale)
+		}
+	}
+}
+
+// scaled returns positions in the unit of event files. One that is too far out stays so, for the validation to report.
+func (c *csvImport) scaled(positions []position) (points []eventspec.Point) {
+	const beyond = eventspec.CoordinateMax/10 + 1
+	for _, p := range positions {
+		points = append(points, pointOf(max(min(p.X*c.scale, beyond), -beyond), max(min(p.Y*c.scale, beyond), -beyond)))
+	}
+	return points
+}
+
 func (c *csvImport) endSection() error {
 	c.endRow()
 	s := c.section
 	rows := c.complete
 	c.section = eventspec.Section{}
 	c.complete = nil
+	c.findScale(rows)
+	if len(rows) > 0 {
+		c.seatedSections++
+		c.firstSeated = cmp.Or(c.firstSeated, s.Name)
+	}
 	var usual numbering
 	for _, row := range rows {
 		usual.count(row.seats)
@@ -252,9 +303,9 @@ func (c *csvImport) endSection() error {
 	_, hasAisles := c.columnIndex["aisle"]
 	for _, row := range rows {
 		if !hasAisles && len(c.errs) == 0 {
-			findAisles(c.out, s.Name, row.label, row.seats, row.points, usual)
+			findAisles(c.out, s.Name, row.label, row.seats, c.scaled(row.points), usual)
 		}
-		s.Rows = append(s.Rows, newRow(row.label, s.Tier.Index(), row.seats, row.points))
+		s.Rows = append(s.Rows, newRow(row.label, s.Tier.Index(), row.seats, c.scaled(row.points)))
 	}
 	if s.Name == "" || len(c.errs) > 0 {
 		return nil
@@ -275,7 +326,7 @@ func ExportCSV(plan *eventfile.Plan, out io.Writer) error {
 	for i := range spec.Sections {
 		sec := &spec.Sections[i]
 		for range sec.Capacity {
-			write(sec.Name, "", "", spec.Tiers[sec.Tier.Index()].Name, "", "", "", "")
+			write(sec.Name, "", "", spec.Tiers[sec.Tier.Index()].Name, "", "", "", "", "")
 		}
 		for j := range sec.Rows {
 			row := &sec.Rows[j]
@@ -290,8 +341,12 @@ func ExportCSV(plan *eventfile.Plan, out io.Writer) error {
 				if seat.Aisle {
 					aisle = "yes"
 				}
+				view := ""
+				if seat.RestrictedView {
+					view = restrictedView
+				}
 				write(sec.Name, row.Label, seat.Label, spec.Tiers[tierOf(sec, row, &seat)].Name, x, y, aisle,
-					accessNames[seat.Access])
+					accessNames[seat.Access], view)
 			}
 		}
 	}

@@ -37,9 +37,11 @@ type pretixPlan struct {
 }
 
 type pretixRow struct {
-	Number   string `json:"row_number"`
-	Position position
-	Seats    []struct {
+	Number    string `json:"row_number"`
+	Label     string `json:"row_label"` // such as "Table %s"
+	SeatLabel string `json:"seat_label"`
+	Position  position
+	Seats     []struct {
 		Number   string `json:"seat_number"`
 		Position position
 		Category string
@@ -85,6 +87,8 @@ func ImportPretix(in io.Reader, access map[string]eventspec.SeatAccess, out *eve
 		plan:   &eventfile.Plan{Name: typed.Name, Pretix: map[string]eventfile.PretixFields{}},
 		out:    out,
 		access: access,
+
+		droppedWords: map[string]bool{},
 	}
 	for _, c := range typed.Categories {
 		p.tier(c.Name)
@@ -101,7 +105,7 @@ func ImportPretix(in io.Reader, access map[string]eventspec.SeatAccess, out *eve
 	for i, z := range typed.Zones {
 		sec := p.section(cmp.Or(z.Name, fmt.Sprintf("Zone %d", i+1)), z.Position, z.Rows)
 		for _, a := range z.Areas {
-			p.plan.Spec.Shapes = append(p.plan.Spec.Shapes, a.shape(z.Position))
+			p.plan.Spec.Shapes = append(p.plan.Spec.Shapes, a.shape(z.Position, out))
 		}
 		zone := toObject(zones[i])
 		if len(sec.Rows) == 0 {
@@ -115,7 +119,7 @@ func ImportPretix(in io.Reader, access map[string]eventspec.SeatAccess, out *eve
 	if len(p.errs) > 0 {
 		return joinErrors(p.errs)
 	}
-	if !sortByStage(&p.plan.Spec) {
+	if !SortByStage(&p.plan.Spec) {
 		out.Warn("no area is labelled as the stage, so the best seats are those that come first in the file")
 	}
 	if !slices.EqualFunc(drawn, p.plan.Spec.Sections, func(name any, s eventspec.Section) bool { return name == s.Name }) {
@@ -135,6 +139,42 @@ type pretixImport struct {
 	out    *eventfile.PlanWriter
 	access map[string]eventspec.SeatAccess
 	errs   []error
+
+	droppedWords map[string]bool // the templates of labels that were warned of
+}
+
+// usualWords are the templates of pretix that say what tickets say anyway.
+var usualWords = []string{"", "%s", "row %s", "reihe %s", "seat %s", "platz %s", "sitz %s"}
+
+// rowLabel returns the label of a row. It keeps the word of a table or a box.
+func rowLabel(number, template string) string {
+	named := strings.Join(strings.Fields(strings.ReplaceAll(template, "%s", number)), " ")
+	if slices.Contains(usualWords, strings.ToLower(template)) || len(named) > holdfast.LabelMax ||
+		!strings.Contains(template, "%s") || !(eventspec.SeatName{Row: named}).RowNamesItself() {
+		return number
+	}
+	return named
+}
+
+// labelOfRow is rowLabel for a row in the form of pretix. i is its index.
+func labelOfRow(row any, i int) string {
+	number, _ := toObject(row)["row_number"].(string)
+	template, _ := toObject(row)["row_label"].(string)
+	return rowLabel(cmp.Or(number, strconv.Itoa(i+1)), template)
+}
+
+// noteDropped warns, once for each, of the words for rows and seats that tickets will not have.
+func (p *pretixImport) noteDropped(r *pretixRow, label string) {
+	warn := func(template, instead string) {
+		if !slices.Contains(usualWords, strings.ToLower(template)) && !p.droppedWords[template] {
+			p.droppedWords[template] = true
+			p.out.Warn("the label %.40q was dropped: tickets say %q", template, instead)
+		}
+	}
+	if !(eventspec.SeatName{Row: label}).RowNamesItself() {
+		warn(r.Label, "row")
+	}
+	warn(r.SeatLabel, "seat")
 }
 
 func (p *pretixImport) fail(format string, args ...any) {
@@ -165,7 +205,8 @@ func (p *pretixImport) section(name string, origin position, rows []pretixRow) e
 	seats := map[string][]eventspec.Seat{}
 	points := map[string][]eventspec.Point{}
 	for i, r := range rows {
-		label := cmp.Or(r.Number, strconv.Itoa(i+1))
+		label := rowLabel(cmp.Or(r.Number, strconv.Itoa(i+1)), r.Label)
+		p.noteDropped(&r, label)
 		if len(r.Seats) > 0 && seats[label] == nil {
 			labels = append(labels, label)
 		}
@@ -208,7 +249,7 @@ func (p *pretixImport) section(name string, origin position, rows []pretixRow) e
 }
 
 // shape converts an area of a pretix seating plan to a shape on the seat map.
-func (a *pretixArea) shape(origin position) eventspec.Shape {
+func (a *pretixArea) shape(origin position, out *eventfile.PlanWriter) eventspec.Shape {
 	var outline []position
 	switch a.Shape {
 	case "polygon":
@@ -225,6 +266,9 @@ func (a *pretixArea) shape(origin position) eventspec.Shape {
 			outline = append(outline, position{rx * cos, ry * sin})
 		}
 	}
+	if len(outline) > eventspec.ShapePointsMax {
+		out.Warn("an area has %d corners, and keeps its first %d", len(outline), eventspec.ShapePointsMax)
+	}
 	if outline = outline[:min(len(outline), eventspec.ShapePointsMax)]; len(outline) == 0 {
 		outline = []position{{0, 0}} // an area without an outline is a text label, placed at one point
 	}
@@ -237,6 +281,7 @@ func (a *pretixArea) shape(origin position) eventspec.Shape {
 	}
 	s.Text = strings.Join(strings.Fields(s.Text), " ")
 	if len(s.Text) > holdfast.NameBytesMax {
+		out.Warn("the text %.30q… of an area is too long, and was dropped", s.Text)
 		s.Text = ""
 	}
 	sin, cos := math.Sincos(a.Rotation * math.Pi / 180)
@@ -267,7 +312,9 @@ func (p *pretixImport) keepDetails(raw object, zoneOf map[string]object, alone o
 		}
 		p.plan.Pretix[planKey]["zones"] = alone
 	}
-	isRow := func(original any, row eventspec.Row) bool { return toObject(original)["row_number"] == row.Label }
+	isRow := func(original any, row eventspec.Row) bool {
+		return toObject(original)["row_number"] != nil && labelOfRow(original, 0) == row.Label
+	}
 	for i := range p.plan.Spec.Sections {
 		sec := &p.plan.Spec.Sections[i]
 		zone := zoneOf[sec.Name]
@@ -328,9 +375,8 @@ func rowParts(plan *eventfile.Plan, sec *eventspec.Section) []rowPart {
 	}
 	saved, _ := zone["rows"].([]any)
 	for i, r := range saved {
-		label, _ := toObject(r)["row_number"].(string)
 		count, _ := toObject(r)["seats"].(int)
-		label = cmp.Or(label, strconv.Itoa(i+1))
+		label := labelOfRow(r, i)
 		imported = append(imported, newPart(byLabel[label], used[label], count, toObject(r)))
 		if count > 0 {
 			used[label] += count
@@ -489,7 +535,7 @@ func exportAreas(spec *eventspec.Spec, zones []any) []any {
 			continue
 		}
 		for _, a := range zone.Areas {
-			shapes = append(shapes, a.shape(zone.Position))
+			shapes = append(shapes, a.shape(zone.Position, eventfile.NewPlanWriter(io.Discard)))
 		}
 	}
 	if reflect.DeepEqual(shapes, spec.Shapes) {

@@ -70,30 +70,42 @@ func stepOf(seats []eventspec.Seat, section numbering) int {
 const (
 	// seatDistance is the usual distance between neighbours, in the unit of eventspec.Point.
 	seatDistance = 250
+	// Neighbours that are nearer than overlapDistance overlap on the map, and beyond farDistance they get lost on it.
+	overlapDistance = 200
+	farDistance     = 600
 	// Seats that are more than aisleFactor times the usual distance apart are no neighbours.
 	aisleFactor = 1.8
 )
+
+// neighbourDistances returns the distance between each seat and the next.
+func neighbourDistances(points []eventspec.Point) (distances []float64) {
+	for i := 1; i < len(points); i++ {
+		distances = append(distances, math.Hypot(float64(points[i].X-points[i-1].X), float64(points[i].Y-points[i-1].Y)))
+	}
+	return distances
+}
+
+// median returns 0 for no values.
+func median(values []float64) float64 {
+	if len(values) == 0 {
+		return 0
+	}
+	return slices.Sorted(slices.Values(values))[(len(values)-1)/2]
+}
 
 // findAisles marks an aisle wherever two consecutive seats are no neighbours: they are much further apart than is usual
 // in their row, or their numbers jump and their positions, if any, are not close. It warns of jumps, which are guesses.
 func findAisles(out *eventfile.PlanWriter, section, row string, seats []eventspec.Seat, points []eventspec.Point,
 	usual numbering) {
-	var distances []float64 // between seat i and the next
-	for i := 1; i < len(points); i++ {
-		distances = append(distances,
-			math.Hypot(float64(points[i].X-points[i-1].X), float64(points[i].Y-points[i-1].Y)))
-	}
-	median := 0.0
-	if len(distances) > 0 {
-		median = slices.Sorted(slices.Values(distances))[(len(distances)-1)/2]
-	}
+	distances := neighbourDistances(points)
+	typical := median(distances)
 	var jumps []string
 	step := stepOf(seats, usual)
 	for i := 1; i < len(seats); i++ {
 		a := seats[i-1].Label
 		b := seats[i].Label
 		switch {
-		case len(distances) > 0 && distances[i-1] > aisleFactor*median:
+		case len(distances) > 0 && distances[i-1] > aisleFactor*typical:
 			seats[i].Aisle = true
 		case len(distances) > 0 && distances[i-1] <= aisleFactor*seatDistance:
 		case eventfile.SeatsBetween(a, b, step):

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 func must(t testing.TB, err error) {
@@ -94,13 +95,13 @@ func TestPretixPlansWithoutClearSeatNames(t *testing.T) {
 	}
 }
 
-const arena = `section,row,seat,tier,x,y,aisle,access
-Block D,6,1,Category II,0,0,,
-Block D,6,2,Category II,25,0,,
-Block D,6,13,Category II,100,0,yes,wheelchair
-Block D,7,12A,Category I,0,30.5,,
-Standing,,,Standing,,,,
-Standing,,,Standing,,,,
+const arena = `section,row,seat,tier,x,y,aisle,access,view
+Block D,6,1,Category II,0,0,,,restricted
+Block D,6,2,Category II,25,0,,,
+Block D,6,13,Category II,100,0,yes,wheelchair,
+Block D,7,12A,Category I,0,30.5,,,
+Standing,,,Standing,,,,,
+Standing,,,Standing,,,,,
 `
 
 func TestCSVGoesInAndOut(t *testing.T) {
@@ -261,5 +262,42 @@ func TestRowsNearTheStageComeFirst(t *testing.T) {
 	_, err := ExportPretix(plan, &exported)
 	if err != nil || !reflect.DeepEqual(parsed(t, exported.Bytes()), parsed(t, []byte(text))) {
 		t.Errorf("%v, exported:\n%s\nfrom:\n%s", err, exported.Bytes(), file)
+	}
+}
+
+func TestATableIsNoRow(t *testing.T) {
+	const seats = `"seats": [{"seat_number": "1", "category": "A", "position": {"x": 0, "y": 0}}]`
+	text, warnings, err := Convert(Pretix, []byte(`{"categories": [{"name": "A"}], "zones": [{"name": "Hall", "rows": [
+		{"row_number": "1", `+seats+`},
+		{"row_number": "1", "row_label": "Table %s", "seat_label": "Chair %s", "position": {"x": 0, "y": 90}, `+seats+`}]}]}`))
+	must(t, err)
+	plan, err := eventfile.ParsePlan("plan.yaml", text)
+	must(t, err)
+	for seat, want := range []string{"Hall, row 1, seat 1", "Hall, Table 1, seat 1"} {
+		if got := plan.Spec.FreshLayout().Label(holdfast.SeatIndex(seat)); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	if !strings.Contains(fmt.Sprint(warnings), `"Chair %s" was dropped`) {
+		t.Errorf("the warnings are %q", warnings)
+	}
+}
+
+func TestPositionsInAnyUnitAreScaled(t *testing.T) {
+	for _, apart := range []float64{0.55, 10.8, 25, 550} { // metres, points, ours, millimetres
+		list := "section,row,seat,x,y\n"
+		for i := range 8 {
+			list += fmt.Sprintf("Block %d,A,%d,%g,%g\n", i/4, 1+i, float64(i)*apart, float64(i/4*3)*apart)
+		}
+		text, warnings, err := Convert(CSV, []byte(list))
+		must(t, err)
+		plan, err := eventfile.ParsePlan("plan.yaml", text)
+		must(t, err)
+		if got := plan.Spec.Sections[1].Rows[0].Points[0]; got != (eventspec.Point{X: 1000, Y: 750}) {
+			t.Errorf("%g apart: the second section begins at %v, want {1000 750}", apart, got)
+		}
+		if said := fmt.Sprint(warnings); strings.Contains(said, "scaled") == (apart == 25) || !strings.Contains(said, "which seats are best") {
+			t.Errorf("%g apart: the warnings are %s", apart, said)
+		}
 	}
 }

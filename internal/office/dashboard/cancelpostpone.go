@@ -94,10 +94,11 @@ func (d *Dashboard) changeVenue(req *request) error {
 		EventAction: organizer.EventAction{Event: req.Event.Name, IdempotencyKey: req.formKey()},
 		Confirm:     true,
 		Name:        req.PostFormValue("name"),
+		City:        req.PostFormValue("city"),
 		Address:     req.PostFormValue("address"),
 	}
 	page := announcePage{Path: "venue", Question: "Change the venue?", Button: "Change the venue and inform buyers",
-		Form: req.fields("name", "address")}
+		Form: req.fields("name", "city", "address")}
 	return announce(req, page, in.IdempotencyKey != "", organizer.PreviewVenueChange, organizer.ChangeVenue, in,
 		func() error {
 			return req.redirectWithSuccess("/date", "The event has its new venue. Write it into the event's file too.")

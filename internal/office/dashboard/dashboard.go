@@ -105,6 +105,10 @@ func (d *Dashboard) routes() []route {
 		{"POST /organization", owners, ofOrganization(d.profilePage)},
 		{"GET /organization/defaults", owners, ofOrganization(d.defaultsPage)},
 		{"POST /organization/defaults", owners, ofOrganization(d.defaultsPage)},
+		{"GET " + venuesPath, owners, ofOrganization(d.venuesPage)},
+		{"POST " + venuesPath, owners, ofOrganization(d.venuesPage)},
+		{"GET " + venuesPath + "/plan", owners, ofOrganization(d.savedPlanPage)},
+		{"POST " + venuesPath + "/plan", owners, ofOrganization(d.savedPlanPage)},
 		{"GET /organization/mail", owners, ofOrganization(d.sampleMail)},
 		{"GET /organization/translations", owners, ofOrganization(d.translationsPage)},
 		{"POST /organization/translations", owners, ofOrganization(d.translationsPage)},
@@ -266,7 +270,7 @@ func (req *request) party() budget.Party {
 	return budget.Party{Organization: req.User.Organization}
 }
 
-// compute runs f in a turn of the budget. f must call no operation, because that may need a turn too.
+// compute runs f in a turn of the budget. f must call no operation that needs a turn too.
 func (req *request) compute(kind budget.Kind, inputBytes int64, f func() error) error {
 	return req.d.Budget.Do(req.Context(), req.party(), kind, inputBytes, f)
 }

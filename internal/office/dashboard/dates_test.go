@@ -141,7 +141,6 @@ func TestADateCanTakeTheTimeOfACancelledOrPostponedOne(t *testing.T) {
 	s := newSite(t)
 	owner := s.as(holdfast.RoleOwner)
 	addDates(owner)
-	const thirdDate = "gala-2041-03-14-1500"
 	owner.post("/dashboard/events/"+secondDate+"/date/cancel", "confirm", secondDate).want(200)
 	details := "/dashboard/events/gala/edit/details"
 	owner.form(details).send("dates["+thirdDate+"].starts", "2041-04-01T15:00").confirm()
@@ -160,7 +159,7 @@ func TestADateGetsItsOwnPriceInTheForm(t *testing.T) {
 	owner := s.as(holdfast.RoleOwner)
 	addDates(owner)
 	owner.form("/dashboard/events/gala/edit/details").send("dates["+secondDate+"].price.stalls", "40").
-		is(200, "Dates › Wednesday, 13 March 2041, 19:30 › Price categories › stalls › Price").confirm()
+		is(200, "Dates › Wednesday, 13 March 2041, 19:30 › Own price: stalls", "This date changes").confirm()
 	owner.form("/dashboard/events/gala/edit/prices").send("tiers[stalls].price", "30").confirm()
 	for name, want := range map[string]int64{"gala": 30_00, secondDate: 40_00} {
 		if got := s.named(name).Spec.Tiers[0].PriceMinor; got != want {
@@ -181,8 +180,7 @@ func TestARepeatedDateCostsWhatItsOriginalDoes(t *testing.T) {
 	}
 }
 
-// A show has no record of its own, so its price is read from its dates.
-func TestTheFirstDateDecidesWhichOfTwoPricesIsTheShows(t *testing.T) {
+func TestADatesOwnPriceIsNotTheShows(t *testing.T) {
 	t.Parallel()
 	owner := newSite(t).as(holdfast.RoleOwner)
 	owner.form(gala+"/edit/details").send("add", "dates").send("starts", "2041-03-12T19:30", "venue.name", "Hall",

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
+	"strings"
 
 	"go.yaml.in/yaml/v3"
 
@@ -41,8 +43,14 @@ type editor struct {
 	Groups     []organizer.CodeGroup
 	NewCodes   *newCodes
 
-	surprises []string // in an uploaded plan
-	version   uint32   // of the event or show that the form was filled from
+	Order    *bestOrder
+	Sections []sectionChoice
+
+	done      string           // what the step has done, if that is more than saving
+	surprises []string         // in an uploaded plan
+	built     *eventspec.Spec  // the event with the stage that the form asks for; nil if it stays
+	dates     []eventspec.Date // of the stored file
+	version   uint32           // of the event or show that the form was filled from
 }
 
 // stepLink is one entry of the editor's navigation.
@@ -67,7 +75,7 @@ func (req *request) Steps() (links []stepLink) {
 		links[i].Current = req.URL.Path == "/events/"+req.Event.Name+"/edit/"+link.Path ||
 			link.Path == cmp.Or(req.PathValue("step"), eventform.Details.Path) &&
 				req.Pattern == "GET /events/{event}/edit" ||
-			link.Path == eventform.Hall.Path && req.PathValue("step") == eventform.ReplaceHall.Path
+			link.Path == eventform.Hall.Path && slices.Contains([]string{eventform.ReplaceHall.Path, eventform.Seats.Path}, req.PathValue("step"))
 	}
 	return links
 }
@@ -82,7 +90,7 @@ func (req *request) IsDraft() bool {
 }
 
 func (d *Dashboard) editStep(req *request) error {
-	steps := append(slices.Clip(eventform.Steps), eventform.ReplaceHall, eventform.Website)
+	steps := append(slices.Clip(eventform.Steps), eventform.ReplaceHall, eventform.Seats, eventform.Website)
 	path := cmp.Or(req.PathValue("step"), "details")
 	at := slices.IndexFunc(steps, func(s *eventform.Step) bool { return s.Path == path })
 	if at < 0 {
@@ -92,15 +100,23 @@ func (d *Dashboard) editStep(req *request) error {
 	if err != nil {
 		return err
 	}
-	form, err := eventform.New(steps[at], &stored.Spec, stored.Dates...)
+	form, err := eventform.New(steps[at], stored.File, req.Event.Name)
+	if err != nil {
+		return err
+	}
+	if form.Step == eventform.Details {
+		err = req.offerVenues(form, req.User.Organization)
+	} else if form.Step == eventform.Seats {
+		form.OrderIsFixed, err = req.saleHasBegun(form)
+	}
 	if err != nil {
 		return err
 	}
 	form.OneOfSeveralFiles = req.IsShow() && len(stored.Dates) == 0
-	page := &editor{Form: form, version: stored.Version}
+	page := &editor{Form: form, version: stored.Version, dates: stored.Dates}
 	if req.Method == http.MethodPost {
 		if saved := page.submit(req); saved {
-			return req.redirectWithSuccess("/edit/"+nextStep(req, form.Step), "Saved: "+form.Step.Title+".")
+			return req.redirectWithSuccess("/edit/"+nextStep(req, form.Step), cmp.Or(page.done, "Saved: "+form.Step.Title+"."))
 		}
 	}
 	switch form.Step {
@@ -108,12 +124,17 @@ func (d *Dashboard) editStep(req *request) error {
 		if err := req.draw(form.Spec(), func() { page.Hall = previewHall(form.Spec()) }); err != nil {
 			return err
 		}
+	case eventform.Seats:
+		err = page.drawSeats(req)
 	case eventform.Prices:
 		form.Accounts, err = req.paymentAccounts(req.User.Organization)
 	case eventform.Allocations:
 		err = page.drawAllocations(req)
 	case eventform.Phases:
-		page.Timeline = timeline(form.Spec())
+		page.Timeline = timeline(&req.Event.Spec)
+		if req.Event.IsPast() { // edits of its show no longer reach it
+			page.Timeline = timeline(form.Spec())
+		}
 	case eventform.Codes:
 		var groups organizer.CodeGroups
 		groups, err = organizer.CountCodes.Call(req.Context(), req.caller(), req.eventRef())
@@ -140,6 +161,8 @@ func nextStep(req *request, saved *eventform.Step) string {
 	switch at := slices.Index(eventform.Steps, saved); {
 	case saved == eventform.ReplaceHall:
 		return eventform.Hall.Path
+	case saved == eventform.Seats && req.PostFormValue("part") != "":
+		return saved.Path + "?part=" + url.QueryEscape(req.PostFormValue("part"))
 	case at < 0 || !req.IsDraft() || req.PostFormValue("stay") != "":
 		return saved.Path
 	case at+1 < len(eventform.Steps):
@@ -153,11 +176,10 @@ func (e *editor) submit(req *request) (saved bool) {
 	if e.Step == eventform.Details || e.Step == eventform.ReplaceHall {
 		e.readUploads(req)
 	}
-	var err error
-	if e.Marked, err = req.markedSeats(e.Spec().FreshLayout()); err != nil {
-		e.Fail("", req.explain(err).Message)
+	e.read(req)
+	if e.Step == eventform.Seats && e.Blocks() {
+		return !e.Failed() && e.block(req)
 	}
-	e.Read(req.PostForm)
 	if list := req.PostFormValue("add"); list != "" {
 		e.Add(list)
 		return false
@@ -170,12 +192,15 @@ func (e *editor) submit(req *request) (saved bool) {
 		return false
 	}
 	if e.Step == eventform.ReplaceHall {
-		if err := req.draw(&file.Spec, func() { e.Hall = previewHall(&file.Spec) }); err != nil {
+		changed := e.changedSeats(&file)
+		if err := req.draw(changed, func() { e.Hall = previewHall(changed) }); err != nil {
 			e.Fail("", messageOf(err))
 			return false
 		}
-		e.surprises = slices.Compact(
-			slices.Sorted(slices.Values(append(e.surprises, eventfile.Surprises(&file.Spec)...))))
+		e.surprises = slices.Compact(slices.Sorted(slices.Values(append(e.surprises, eventfile.Surprises(changed)...))))
+	}
+	if e.MovesStage() {
+		e.built = e.changedSeats(&file)
 	}
 	file.SkipDefaults = eventfile.AllDefaults() // what was emptied in the form stays empty
 	if err := req.loadDates(); err != nil {
@@ -184,16 +209,43 @@ func (e *editor) submit(req *request) (saved bool) {
 	}
 	var taken []string
 	for _, date := range req.Dates {
-		taken = append(taken, date.Event.Name)
+		isListed := slices.ContainsFunc(e.dates, func(d eventspec.Date) bool { return d.Name == date.Event.Name })
+		if isListed || !date.IsDraft() { // another draft may be left from a save that was interrupted
+			taken = append(taken, date.Event.Name)
+		}
 	}
 	file.NameNewDates(taken) // the form has the name of every date that exists
-	e.Review, err = req.apply(file, e.version, e.Step == eventform.ReplaceHall)
+	var err error
+	e.Review, err = req.apply(file, e.version, e.Step == eventform.ReplaceHall || e.MovesStage() || e.PicksVenue() || len(e.Notes) > 0)
 	if err != nil {
 		e.FailAt(req.objection(err))
 	} else if e.Review != nil {
-		e.Review.Warnings = append(e.Review.Warnings, e.surprises...)
+		e.Review.Warnings = slices.Concat(e.Review.Warnings, e.surprises, e.Notes)
 	}
 	return err == nil && e.Review == nil
+}
+
+// read reads a submitted form, with the seats and sections that are marked on its map.
+func (e *editor) read(req *request) {
+	var err error
+	if e.Marked, err = req.markedSeats(e.Spec().FreshLayout()); err != nil {
+		e.Fail("", req.explain(err).Message)
+	}
+	if e.Step == eventform.Seats {
+		e.MarkSections(req.PostForm["section"])
+	}
+	e.Read(req.PostForm)
+}
+
+// changedSeats returns the event of a built file, or the first of its dates that the form changes.
+func (e *editor) changedSeats(file *eventfile.File) *eventspec.Spec {
+	show := file.Show()
+	for _, d := range show.Dates {
+		if slices.Contains(e.ChosenDates(), d.Name) {
+			return new(show.Event(&d))
+		}
+	}
+	return &file.Spec
 }
 
 // build is form.Build within the budget.
@@ -218,6 +270,7 @@ func (req *request) objection(err error) (field, message string) {
 
 // review is what a change would do. The page asks before it is applied.
 type review struct {
+	Dates    []organizer.DatePlan   // those of a show that change
 	Changes  []organizer.Difference // with the forms' labels as their fields
 	More     int                    // changes that are not listed
 	Orders   int
@@ -255,11 +308,8 @@ func (req *request) apply(file eventfile.File, version uint32, always bool) (*re
 		plan.Version, len(plan.Warnings), len(plan.Impacts))))
 	ask := always || len(req.DraftDates()) < len(req.Dates) || len(r.Warnings)+len(r.Impacts) > 0
 	if ask && plan.Action != "none" && req.PostFormValue("confirm") != r.Token {
-		if before := req.Event.Spec.WithoutRemoved(); before.Capacity() != file.Spec.Capacity() {
-			r.Changes = []organizer.Difference{
-				{Field: "Places", Before: count(before.Capacity()), After: count(file.Spec.Capacity())},
-			}
-		}
+		r.Dates = slices.DeleteFunc(plan.Dates, func(d organizer.DatePlan) bool { return d.Action == "none" })
+		r.Changes = req.changedCapacities(&file)
 		r.listChanges(req.wording(&file).Changes(plan.Changes))
 		return r, nil
 	}
@@ -278,6 +328,27 @@ func (req *request) apply(file eventfile.File, version uint32, always bool) (*re
 	return nil, err
 }
 
+// changedCapacities returns a row for the event, or for each group of a show's dates, whose capacity a file changes.
+func (req *request) changedCapacities(file *eventfile.File) (rows []organizer.Difference) {
+	if new(file.Spec.DayLimits()).Any() { // its ticket types overlap, and the days have rows of their own
+		return nil
+	}
+	for _, next := range file.Events() {
+		at := slices.IndexFunc(req.Dates, func(date *request) bool { return date.Event.Name == next.Name })
+		if at < 0 || req.Dates[at].Event.Spec.Capacity() == next.Capacity() {
+			continue
+		}
+		row := organizer.Difference{Field: "Places", Before: count(req.Dates[at].Event.Spec.Capacity()), After: count(next.Capacity())}
+		if len(file.Plans) > 0 {
+			row.Field = "Places at " + next.Details.Venue.Name
+		}
+		if !slices.Contains(rows, row) {
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}
+
 // fileRequest returns an event file as the operations take it.
 func fileRequest(file *eventfile.File) (in organizer.EventFile, _ error) {
 	described := file.Describe()
@@ -292,12 +363,12 @@ func fileRequest(file *eventfile.File) (in organizer.EventFile, _ error) {
 
 func (req *request) refusalOf(plan *organizer.Plan) error {
 	message := plan.Refusal + "; nothing was changed"
-	var seats []holdfast.SeatIndex
+	var labels []string // they may be of another date, with another seating plan
 	for _, seat := range plan.Seats {
-		seats = append(seats, seat.Index)
+		labels = append(labels, seat.Label)
 	}
-	if seats != nil {
-		message += ". In the way: " + req.Event.Layout.Labels(seats)
+	if labels != nil {
+		message += ". In the way: " + strings.Join(labels, "; ")
 	}
 	return &apierror.Error{Status: http.StatusConflict, Field: plan.Field, Message: message}
 }
@@ -306,7 +377,7 @@ func (req *request) refusalOf(plan *organizer.Plan) error {
 func (req *request) wording(file *eventfile.File) eventform.Wording {
 	w := eventform.Wording{TimeZone: file.Spec.TimeZone.Name, Dates: map[string]string{}, Account: req.accountByID}
 	for _, date := range file.Dates {
-		w.Dates[date.Name] = locale.English.Date(timezone.In(date.Starts.UnixMs, w.TimeZone))
+		w.Dates[date.Name] = locale.English.Date(timezone.In(date.Starts.UnixMs, cmp.Or(date.TimeZone, w.TimeZone)))
 	}
 	for _, date := range req.Dates {
 		if spec := &date.Event.Spec; spec.Details.Starts.IsSet() {
@@ -378,6 +449,9 @@ func (d *Dashboard) newEvent(req *request) error {
 		taken, _ := pagedata.NameTaken.Call(req.Context(), req.caller(), pagedata.NameRequest{Name: name})
 		return taken // after an error, create asks again
 	}
+	if err := req.offerVenues(form, req.User.Organization); err != nil {
+		return err
+	}
 	for _, user := range req.users {
 		if user.Role == holdfast.RoleOwner {
 			form.Organizations = append(form.Organizations, user.Organization)
@@ -389,7 +463,11 @@ func (d *Dashboard) newEvent(req *request) error {
 			file.Spec.Organization = form.Typed("organization")
 			err := d.create(req, file, true)
 			if err == nil {
-				return req.redirectWithSuccess("/edit/details", "The draft is created. Only your team can see it.")
+				text := "The draft is created. Only your team can see it."
+				if len(form.Notes) > 0 {
+					text += " Set the prices of its seating plan under Prices."
+				}
+				return req.redirectWithSuccess("/edit/details", text)
 			}
 			form.FailAt(req.objection(err))
 		}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/internal/input/venue"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/budget"
@@ -136,8 +137,8 @@ func (e *editor) readUploads(req *request) {
 	if files := req.uploaded(eventform.PlanKey); len(files) > 0 {
 		data, err := contentOf(files[0])
 		if err == nil {
-			err = req.compute(budget.File, eventform.ConvertBytes(data), func() (err error) {
-				e.Plan, e.surprises, err = eventform.ConvertPlan(files[0].Filename, data)
+			err = req.compute(budget.File, venue.ConvertBytes(data), func() (err error) {
+				e.Plan, e.surprises, err = venue.Convert(venue.FormatOf(files[0].Filename), data)
 				return err
 			})
 		}

@@ -86,7 +86,7 @@ func (p *filePage) read(req *request) (file eventfile.File, ok bool) {
 		return file, false
 	}
 	defer done()
-	file, err = eventfile.ParseIn(folder, "the file", text)
+	file, err = eventfile.Sources{Folder: folder, Venues: req.savedVenues}.Parse("the file", text)
 	for _, e := range eventfile.Errors(err) {
 		p.fail("%s, line %d: %s: %s", e.File, e.Line, e.Field, e.Message)
 	}

@@ -1,6 +1,7 @@
 package dashboard_test
 
 import (
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 const dunes = "/dashboard/events/dunes"
@@ -76,7 +78,7 @@ func TestADayTicketBecomesAPassOnlyAfterAWarning(t *testing.T) {
 	b.sellAtFestival("Sunday ticket")
 	f := b.form(dunes + "/edit/prices")
 	f.values.Del("tiers[Sunday%20ticket].days")
-	f.send().is(200, "People have tickets", "becomes a pass for all days")
+	f.send().is(422, "its days, or all days").send("tiers[Sunday%20ticket].days", "all").is(200, "People have tickets", "becomes a pass for all days")
 }
 
 func TestAHolderOfAFullDayCanMoveToAPass(t *testing.T) {
@@ -150,4 +152,42 @@ func TestAGuestOfYesterdayIsNotShownAsScannedOut(t *testing.T) {
 	scanOn(5, 1)
 	scanOn(6, 2) // there is no such ticket, but the shard learns the time
 	b.get(dunes+"/orders/"+order.ID.String()).want(200, "Last scan: Main gate").lacks("Out: ")
+}
+
+func TestATicketTypeFollowsItsDaysUnlessItHasAQuantity(t *testing.T) {
+	b := newFestival(t)
+	b.sellAtFestival("Festival pass")
+	b.form(dunes+"/edit/details").
+		send("days[Friday].capacity", "8000", "days[Saturday].capacity", "6000", "days[Sunday].capacity", "7000").confirm()
+	b.form(dunes+"/edit/prices").send("add", "tiers").
+		send("tiers[#1].name", "VIP", "tiers[#1].price", "300", "tiers[#1].quantity", "50").confirm()
+	e := b.named("dunes")
+	got := map[string]int{}
+	for i, tier := range e.Spec.Tiers {
+		if !tier.Extra {
+			got[tier.Name] = e.Available.Tiers[i].Tickets
+		}
+	}
+	want := map[string]int{"Festival pass": 5999, "Friday ticket": 7999, "Saturday ticket": 5999, "Sunday ticket": 6999, "VIP": 50}
+	if !maps.Equal(got, want) {
+		t.Errorf("available are %v, want %v", got, want)
+	}
+	b.file("dunes")
+	b.get(dunes + "/edit/publish").want(200).lacks("raise their quantities")
+	b.form(dunes+"/edit/prices").send("tiers[Friday%20ticket].quantity", "100").confirm()
+	b.get(dunes+"/edit/publish").want(200, "Friday has a capacity of 8000, but its ticket types have only 6150")
+}
+
+func TestASoldTicketTypeIsRenamedAndKeepsItsStockAndItsDay(t *testing.T) {
+	b := newFestival(t)
+	order := b.sellAtFestival("Sunday ticket")
+	b.form(dunes+"/edit/prices").send("tiers[Sunday%20ticket].name", "Finale").confirm()
+	b.get(dunes+"/orders/"+order.ID.String()).want(200, "Finale")
+	b.file("dunes").lacks("Sunday ticket", "sections")
+	b.form(dunes+"/edit/details").send("days[Saturday].capacity", "").is(422, "needs a quantity")
+	receipts, err := conn.Ask(t.Context(), b.client, order.Event, query.OrderReceipts, query.OrderRequest{Order: order.ID})
+	b.must(err)
+	if got := receipts[0].Starts.UTC().Weekday(); got != time.Sunday {
+		t.Errorf("the receipt is for %s", got)
+	}
 }

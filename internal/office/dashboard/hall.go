@@ -5,6 +5,7 @@ import (
 	"image"
 	"math"
 
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/input/floorplan"
 )
@@ -75,7 +76,7 @@ func renderHall(s *view.Sales) *drawing {
 		}
 		if i < len(s.Event.Sections) {
 			n := s.Event.Sections[i]
-			title = fmt.Sprintf("%s: %s of %s sold", title, count(n.Sold), count(n.Sold+n.Held+n.Paying+n.Free))
+			title = fmt.Sprintf("%s: %s of %s sold", title, count(n.Sold), count(n.Sold+n.Held+n.Paying+s.Event.AvailableIn(holdfast.SectionIndex(i))))
 		}
 		d.addArea(plan, section.Area, section.Name, title)
 		for j := 0; j < len(section.Rows); j += step {

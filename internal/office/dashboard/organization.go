@@ -17,6 +17,7 @@ import (
 var settingsTabs = []tab{
 	{Text: "Look and texts", Path: "/organization"},
 	{Text: "Defaults for events", Path: "/organization/defaults"},
+	{Text: "Venues", Path: venuesPath},
 	{Text: "Translations", Path: "/organization/translations"},
 	{Text: "Payments", Path: "/organization/payments"},
 	{Text: "Colleagues", Path: "/organization/people"},

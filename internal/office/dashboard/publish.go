@@ -21,7 +21,8 @@ import (
 // checkSteps has the step that corrects the problem of a check.
 var checkSteps = map[string]*eventform.Step{"description": eventform.Details, "prices": eventform.Prices,
 	"payment account": eventform.Prices, "access codes": eventform.Codes, "times": eventform.Phases,
-	organizer.TaxCheck: eventform.Prices, "receipts": eventform.Prices, organizer.BallotCheck: eventform.Phases}
+	organizer.TaxCheck: eventform.Prices, "receipts": eventform.Prices, organizer.BallotCheck: eventform.Phases,
+	"quantities": eventform.Prices, "wheelchair spaces": eventform.Seats}
 
 type check struct {
 	Check, Problem, Advice string

@@ -35,6 +35,14 @@ var functions = template.FuncMap{
 	"entrances": entrancesOf,
 	"when":      func(e *view.Event) string { return eventinfo.When(&e.Spec, locale.English) },
 
+	"where": func(e *view.Event) string { return eventinfo.CityAndVenue(&e.Spec) },
+	// The template function "sellable" returns an event's counts, with the tickets that are available in place of the free ones.
+	"sellable": func(e *view.Event) holdfast.Counts {
+		n := e.Total
+		n.Free = e.Available.Total.Tickets
+		return n
+	},
+
 	"deliveryResult": deliveryResult,
 
 	"status":  report.Status,

@@ -23,11 +23,13 @@ type seatMap struct {
 	Parts []string
 	Part  int
 	Date  string // if set, the links also set the query parameter "date"
+	Query string // if set, the links begin with this URL, which has a query
 }
 
 type mapRow struct {
-	Label label
-	Seats []mapSeat
+	Section string
+	Label   label
+	Seats   []mapSeat
 }
 
 // seatLook is how the map shows a seat. Class is a CSS class that sets --paint, and Note is read after the seat's name.
@@ -95,7 +97,7 @@ func (req *request) newSeatMap(
 func (m *seatMap) addSection(rows []hallRow, layout *eventspec.Layout, look func(holdfast.SeatIndex) seatLook) {
 	var box image.Rectangle
 	for _, row := range rows {
-		out := mapRow{Label: label{Text: row.Label, Point: beforeRow(row.At)}}
+		out := mapRow{Section: row.section.Name, Label: label{Text: row.Label, Point: beforeRow(row.At)}}
 		for position, seat := range row.Indexes {
 			out.Seats = append(out.Seats, mapSeat{look(seat), seat, layout.Label(seat), seatBox(row.At[position])})
 			box = box.Union(seatBox(row.At[position]))

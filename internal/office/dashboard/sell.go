@@ -268,7 +268,7 @@ func (req *request) Extras(h holdfast.Hold) (all []extra) {
 				x.Count++
 			}
 		}
-		if x.Count > 0 || e.Sections[section].Free > 0 {
+		if x.Count > 0 || e.AvailableIn(section) > 0 {
 			all = append(all, x)
 		}
 	}

@@ -22,6 +22,10 @@ func checkBallots(s *eventspec.Spec, now time.Time) (all []Result) {
 		if p.Ballot.Beacon.Kind == holdfast.BeaconNone {
 			advise("has no beacon, so entrants cannot check that the order of the draw is random")
 		}
+		if p.Ballot.Closes.Relative && s.Details.Show != "" {
+			advise("closes at another time for each date, so each has a ballot of its own, and one person can enter all: " +
+				"give it fixed times")
+		}
 		endMs := s.PhaseEndMs(i)
 		isLast := i == len(s.Phases)-1
 		switch {

@@ -47,30 +47,57 @@ func Run(
 		{Check: "access codes", Problem: checkAccessCodes(ctx, c, e, now)},
 		MailServer(ctx, sender),
 		checkFailedMails(ctx, c, e),
-		{Check: "times", Problem: cmp.Or(checkEnd(&e.Spec, now), checkLocalTimes(&e.Spec))},
+		{Check: "times", Problem: cmp.Or(checkEnd(&e.Spec, now), checkLocalTimes(&e.Spec)), Advice: SaleTimes(&e.Spec)},
 		checkCluster(ctx, c, e, endpoints),
 		{Check: organizer.TaxCheck, Advice: checkTax(&e.Spec)},
 		{Check: "receipts", Advice: checkSeller(&e.Spec)},
 		{Check: "printing", Advice: checkPrinting(ctx, c, &e.Spec)},
 		{Check: "wheelchair spaces", Advice: checkWheelchairSpaces(&e.Spec)},
 		{Check: "days", Advice: checkDays(&e.Spec)},
+		{Check: "quantities", Advice: checkQuantities(e)},
 	}
 	return slices.Concat(results, checkBallots(&e.Spec, now), checkBots(&e.Spec, now))
 }
 
-// checkDays says what the doors do with an event of several days that lists none, and what an allocation cannot keep.
+// checkDays says what the doors do with an event of several days that lists none.
 func checkDays(s *eventspec.Spec) string {
-	limits := s.DayLimits()
 	switch {
 	case len(s.Days) == 0 && len(s.DayEnds()) > 0:
 		return "the event lasts several days, so every ticket enters once on each; list its days to say when they end, " +
 			"and to sell day tickets"
 	case len(s.Days) == 0 && s.Details.Starts.IsSet() && s.EndMs()-s.Details.Starts.UnixMs > 2*24*time.Hour.Milliseconds():
 		return "the event is so long that every ticket enters only once in all; list its days to change that"
-	case limits.Any() && len(s.Allocations) > 0:
-		return "an allocation keeps no places of a day: lower the day's capacity until its tickets are given out"
 	}
 	return ""
+}
+
+// checkQuantities finds a price category without tickets, and a day whose tickets or allocations do not fit its capacity.
+func checkQuantities(e *view.Event) string {
+	s := &e.Spec
+	var found []string
+	for i, t := range s.Tiers {
+		if !t.Removed && !t.Extra && e.Tiers[i].Capacity() == 0 {
+			found = append(found, fmt.Sprintf("%q has no tickets: give it a quantity or seats", t.Name))
+		}
+	}
+	limits := s.DayLimits()
+	room := limits.Room(e.Stock)
+	for day, capacity := range limits.Capacity {
+		most := 0
+		for i := range s.Tiers {
+			if limits.Days[i].Has(day) {
+				most += e.Tiers[i].Capacity()
+			}
+		}
+		switch name := s.Days[day].Name; {
+		case most < int(capacity):
+			found = append(found, fmt.Sprintf("%s has a capacity of %d, but its ticket types have only %d tickets together: "+
+				"raise their quantities, or leave them empty", name, capacity, most))
+		case room[day] < 0 && len(s.Allocations) > 0:
+			found = append(found, fmt.Sprintf("the allocations have %d more tickets for %s than it has room for", -room[day], name))
+		}
+	}
+	return strings.Join(found, "; ")
 }
 
 const needsOperator = "not checked: this needs an operator's access"

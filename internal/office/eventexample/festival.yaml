@@ -14,16 +14,11 @@ days:                              # a ticket enters once on each of its days
 
 rules: {seats_per_buyer: 8}
 
-tiers:                             # without days, a ticket is for all of them
-  - {name: Festival pass, price: "129.00", description: All three days}
+tiers:                             # a ticket type without a quantity can fill its days
+  - {name: Festival pass, price: "129.00", days: [all], quantity: 500, description: All three days}
   - {name: Day 1, price: "55.00", days: [Day 1]}
   - {name: Day 2, price: "65.00", days: [Day 2]}
   - {name: Day 3, price: "45.00", days: [Day 3]}
-sections:                          # the most of each kind; the days may allow fewer
-  - {name: Festival pass, tier: Festival pass, capacity: 500}
-  - {name: Day 1, tier: Day 1, capacity: 900}
-  - {name: Day 2, tier: Day 2, capacity: 900}
-  - {name: Day 3, tier: Day 3, capacity: 600}
 
 extras:
   - {name: Camping, price: "25.00", stock: 300, days: [Day 1, Day 2, Day 3]}

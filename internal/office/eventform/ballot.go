@@ -20,7 +20,7 @@ const (
 var ballotFields = []field{
 	{key: ballotKey, label: "As a ballot: people enter a wish, and a draw gives out the seats", kind: tick, width: 12,
 		get: func(_ *Form, phase object) string { return block.show(phase.get(ballotKey), "") }},
-	{key: "ballot.closes", label: "Entries close", kind: dateTime, width: 6,
+	{key: "ballot.closes", label: "Entries close", kind: saleTime, width: 6,
 		hint: "Leave time until the phase ends, for the winners to pay."},
 	{key: "ballot.pay_within", label: "Winners pay within", kind: hours, width: 6,
 		example: strconv.Itoa(eventspec.BallotPayWithinMsDefault / hourMs), hint: "Unpaid seats go to the next entries."},

@@ -13,6 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
 )
 
 // This file writes a form into the event file, and puts the file's errors at the form's inputs.
@@ -89,24 +90,70 @@ func hasPrefix(names map[string]bool, prefix string) bool {
 	return false
 }
 
-// parse checks a file. The new picture is the only other file that it can refer to.
+// parse checks a file. It can refer only to the new picture and to saved venues.
 func (f *Form) parse(written object) (eventfile.File, error) {
 	text, err := yaml.Marshal(written)
 	if err != nil {
 		return eventfile.File{}, err
 	}
-	file, err := eventfile.ParseIn(fstest.MapFS{pictureKey: {Data: f.Picture}}, "the event", text)
-	if err != nil || f.Step.finish == nil {
+	sources := eventfile.Sources{Folder: fstest.MapFS{pictureKey: {Data: f.Picture}}, Venues: f.savedVenues}
+	file, err := sources.Parse("the event", text)
+	if err != nil {
 		return file, err
 	}
-	f.Step.finish(f, &file.Spec)
-	return file.Describe().Build()
+	if f.Step.redraw != nil {
+		if file, err = f.redraw(file); err != nil {
+			return file, err
+		}
+	}
+	if f.Step.finish != nil {
+		f.Step.finish(f, &file.Spec)
+	}
+	if f.isOfOnePlan() {
+		file = f.widen(&file)
+	}
+	var checked eventfile.File
+	switch {
+	case f.changesPlans:
+		checked, err = withoutUnusedTiers(&file).Build()
+	case f.Step.finish != nil || f.isOfOnePlan():
+		checked, err = file.Describe().Build()
+	default:
+		return file, nil
+	}
+	checked.Picture = file.Picture
+	return checked, err
+}
+
+// redraw returns a file with the seats that the step makes of its own.
+func (f *Form) redraw(file eventfile.File) (eventfile.File, error) {
+	next := f.Step.redraw(f, &file.Spec)
+	if next == nil {
+		return file, nil
+	}
+	described := file.Describe()
+	plan := eventfile.DescribePlan(new(next.Plan()), next.Tiers)
+	described.Sections = plan.Sections
+	described.Shapes = plan.Shapes
+	for i := range described.Tiers {
+		described.Tiers[i].Quantity = 0 // the sections have it
+	}
+	if len(next.AccessibleSpans()) == 0 {
+		described.Accessible = nil
+	}
+	return described.Build()
 }
 
 // write returns the stored file with the inputs that were changed, apart from the skipped inputs and rows.
 func (f *Form) write(skipped map[string]bool) object {
 	file := clone(f.stored).(object)
 	f.written = map[string]string{}
+	f.renamed = map[string]map[string]string{}
+	f.changesPlans = false
+	f.Notes = nil
+	if f.isOfOnePlan() {
+		f.narrowToChosen(file)
+	}
 	for _, g := range f.groups() {
 		if g.list == "" {
 			f.writeRow(f.rowsOf(g)[0], file, "", skipped)
@@ -138,7 +185,7 @@ func (f *Form) writeList(g group, file object, skipped map[string]bool) {
 	})
 	if g.sortBy != "" {
 		slices.SortStableFunc(rows, func(a, b row) int {
-			return cmp.Compare(f.typed[a.prefix+g.sortBy], f.typed[b.prefix+g.sortBy])
+			return cmp.Compare(f.sortKey(f.typed[a.prefix+g.sortBy]), f.sortKey(f.typed[b.prefix+g.sortBy]))
 		})
 	}
 	var list []any
@@ -161,9 +208,19 @@ func (f *Form) writeList(g group, file object, skipped map[string]bool) {
 	} else {
 		file.set(path, list)
 	}
+	f.renamed[g.list] = names
 	for _, ref := range g.refs {
 		rename(file, strings.Split(ref, "."), names)
 	}
+}
+
+// sortKey returns a typed time as the venue's clock shows it. A relative one counts from the event's start.
+func (f *Form) sortKey(typed string) string {
+	offsetMs, isRelative, _ := eventfile.Time(typed).Offset()
+	if !isRelative || f.spec == nil {
+		return typed
+	}
+	return timezone.In(f.spec.Details.Starts.UnixMs+offsetMs, f.spec.TimeZone.Name).Format(inputTimeLayout)
 }
 
 func (f *Form) writeRow(r row, into object, at string, skipped map[string]bool) {

@@ -64,7 +64,7 @@ func (w Wording) row(c organizer.Difference, names map[string]organizer.Differen
 		return organizer.Difference{Field: Label(w.nameDate(entry)), After: "Added"}
 	case x.summarized:
 		return organizer.Difference{Field: x.label, After: "Changed"}
-	case x.kind == dateTime && movedTime.MatchString(c.After):
+	case (x.kind == dateTime || x.kind == saleTime) && movedTime.MatchString(c.After):
 		return organizer.Difference{Field: "Times not listed", After: "The same on the venue's clock, but earlier or later elsewhere"}
 	case isAdded:
 		return organizer.Difference{Field: x.label, Before: notSet, After: w.value(x, c.After)}
@@ -107,7 +107,10 @@ func (w Wording) value(x field, value string) string {
 		return plural(strings.Count(value, ",")+1, "invited mail address", "invited mail addresses")
 	case x.kind == minutes, x.kind == hours:
 		return periodInWords(value)
-	case x.kind == dateTime:
+	case x.kind == dateTime, x.kind == saleTime:
+		if text, isRelative := distanceInWords(value); isRelative {
+			return text
+		}
 		if t, err := time.Parse(inputTimeLayout, dateTime.show(value, w.TimeZone)); err == nil {
 			return locale.English.Date(t)
 		}

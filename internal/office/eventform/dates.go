@@ -2,7 +2,13 @@ package eventform
 
 // This file has the list of a show's dates. An event becomes a show when it gets a second date.
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
 
 var dateFields = []field{
 	{key: "starts", label: "Starts", kind: dateTime},
@@ -20,16 +26,18 @@ var (
 		fields:  dateFields,
 		columns: dateColumns,
 		shown:   isShow,
-		intro:   "Each date has its own seats, and can have its own venue and prices. Everything else is edited once, for all of them.",
+		intro: "Each date has its own seats, and can have its own venue, seating plan and prices. " +
+			"What it leaves empty is the show's. All else is edited once, for all dates.",
 	}
 	furtherDates = group{
-		title:  "Further dates",
-		list:   "dates",
-		add:    "Add a date",
-		sortBy: "starts",
-		fields: dateFields,
-		shown:  func(f *Form) bool { return !isShow(f) && !f.OneOfSeveralFiles && f.stored.get("days") == nil },
-		intro:  "Does it run more than once? The dates share hall, prices, codes and limits, and you edit them together.",
+		title:   "Further dates",
+		list:    "dates",
+		add:     "Add a date",
+		sortBy:  "starts",
+		fields:  dateFields,
+		columns: dateColumns,
+		shown:   func(f *Form) bool { return !isShow(f) && !f.OneOfSeveralFiles && f.stored.get("days") == nil },
+		intro:   "Does it run more than once? The dates share hall, prices, codes and limits, and you edit them together.",
 	}
 )
 
@@ -40,13 +48,43 @@ const tierPrices = "price."
 const dateColumnsMax = 8
 
 func dateColumns(f *Form) []field {
-	all := []field{{key: "venue.name", label: "Other venue", width: 6}, {key: "venue.address", label: "Its address", width: 6}}
-	tiers := f.stored.list("tiers")
-	for _, tier := range tiers[:min(len(tiers), dateColumnsMax)] {
-		all = append(all, field{key: tierPrices + tier.text("name"), label: "Own price: " + tier.text("name"), kind: price,
-			example: tier.text("price")})
+	all := []field{
+		venueOfDate,
+		{key: "venue.name", label: "Other venue", width: 3},
+		{key: "venue.city", label: "City", width: 2},
+		{key: "venue.address", label: "Its address", width: 3},
+		{key: timeZone.key, label: timeZone.label, kind: choice, options: func(f *Form) []Option {
+			return append([]Option{{Text: "As the show"}}, zones(f)[1:]...)
+		}},
+	}
+	tiersByPlan := map[string][]string{}
+	for _, tier := range f.stored.list("tiers") {
+		name := tier.text("name")
+		all = append(all, field{key: tierPrices + name, label: "Own price: " + name, kind: price, example: tier.text("price"),
+			shown: func(f *Form, date object) bool {
+				plan := date.text("venue.plan")
+				if tiersByPlan[plan] == nil {
+					tiersByPlan[plan] = f.tiersOfPlan(plan)
+				}
+				return slices.Contains(tiersByPlan[plan], name)
+			}})
 	}
 	return all
+}
+
+// tiersOfPlan returns the names of the first tiers that have seats in one of a show's plans, or in its own.
+func (f *Form) tiersOfPlan(plan string) (names []string) {
+	seats := f.spec
+	if plan != "" {
+		seats = &eventspec.Spec{Sections: f.show.Plan(plan).Sections}
+	}
+	used := seats.UsedTiers()
+	for i, t := range f.spec.Tiers {
+		if used.Has(holdfast.TierIndex(i)) && !t.Extra && len(names) < dateColumnsMax {
+			names = append(names, t.Name)
+		}
+	}
+	return names
 }
 
 func isShow(f *Form) bool { return f.stored.get("dates") != nil }

@@ -3,6 +3,8 @@ package eventform
 import (
 	"fmt"
 	"slices"
+
+	"github.com/holdfast-db/holdfast/client/eventfile"
 )
 
 // This file has the days of a festival, and its entrances.
@@ -14,13 +16,13 @@ var days = group{
 	sortBy: "starts",
 	refs:   []string{"tiers.*.days.*", "extras.*.days.*"},
 	shown:  func(f *Form) bool { return !isShow(f) },
-	intro: "A ticket enters once on each of its days, which you choose in the step Prices. A day can end after midnight. " +
-		"Day tickets and passes share its places.",
+	intro: "The festival lasts from its first day to its last. A ticket enters once on each of its days, which you choose " +
+		"under Prices. A day can end after midnight. Day tickets and passes share its capacity.",
 	fields: []field{
 		{key: "name", label: "Name", width: 2, example: "Friday", standIn: anyName},
 		{key: "starts", label: "Starts", kind: dateTime, width: 4},
 		{key: "ends", label: "Ends", kind: dateTime, width: 4},
-		{key: "capacity", label: "Places", kind: number, width: 2, example: "No limit"},
+		{key: "capacity", label: "Capacity", kind: number, width: 2, example: "No limit"},
 	},
 }
 
@@ -43,32 +45,27 @@ var entrances = group{
 	},
 }
 
-// editDetails lets the event start with its first day and end with its last, unless the organizer has given it other times.
+// editDetails makes an event with days do without a start and an end of its own. One that loses its last day gets them back.
 func editDetails(f *Form, file object) {
 	joinDates(f, file)
-	all := file.list("days")
-	if len(all) == 0 {
-		return
+	pickVenues(f, file)
+	switch before := f.stored.list("days"); {
+	case len(file.list("days")) > 0:
+		delete(file, "starts")
+		delete(file, "ends")
+		dropRemovedDays(f, file)
+	case len(before) > 0:
+		file["starts"] = before[0]["starts"]
+		file["ends"] = before[len(before)-1]["ends"]
 	}
-	before := f.stored.list("days")
-	follows := func(key string, wasBound, isTooTight bool, day object) {
-		if f.typed[key] == f.saved[key] && (wasBound || isTooTight) && day[key] != nil {
-			file.set([]string{key}, day[key])
-		}
-	}
-	first := all[0]
-	last := all[len(all)-1]
-	follows("starts", len(before) > 0 && before[0].text("starts") == f.stored.text("starts"),
-		file.text("starts") > first.text("starts"), first)
-	follows("ends", len(before) > 0 && before[len(before)-1].text("ends") == f.stored.text("ends"),
-		file.text("ends") < last.text("ends"), last)
-	dropRemovedDays(f, file)
 }
+
+func hasOwnTimes(f *Form, _ object) bool { return !isShow(f) && f.stored.get("days") == nil }
 
 // dropRemovedDays takes the days that the form removes from tickets and extras. One without a day would be for all days,
 // so that is a mistake.
 func dropRemovedDays(f *Form, file object) {
-	left := file.names("days")
+	left := append(file.names("days"), eventfile.AllDays)
 	for _, kind := range slices.Concat(file.list("tiers"), file.list("extras")) {
 		named, _ := kind["days"].([]any)
 		kept := slices.DeleteFunc(slices.Clone(named), func(day any) bool { return !slices.Contains(left, fmt.Sprint(day)) })

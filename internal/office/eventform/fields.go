@@ -38,6 +38,7 @@ const (
 	minutes // a time span; a plain number means minutes
 	hours   // an eventfile.Period; a plain number means hours
 	dateTime
+	saleTime // a dateTime, or a distance from the start
 	tick
 	block  // a tick that says whether the file has a block, which may be empty
 	ticks  // a list of options
@@ -56,6 +57,7 @@ var controls = map[kind]string{
 	sites:      "lines",
 	mail:       "email",
 	dateTime:   "datetime-local",
+	saleTime:   "saletime",
 	number:     "numeric",
 	minutes:    "numeric",
 	hours:      "numeric",
@@ -113,7 +115,10 @@ func (k kind) show(value any, zone string) string {
 		if ms, err := eventfile.Period(s).Milliseconds(); err == nil && ms%hourMs == 0 {
 			return fmt.Sprint(ms / hourMs)
 		}
-	case dateTime:
+	case dateTime, saleTime:
+		if _, isRelative, _ := eventfile.Time(s).Offset(); isRelative {
+			return s
+		}
 		if t, err := time.Parse(time.RFC3339, s); err == nil {
 			return timezone.In(t.UnixMilli(), zone).Format(inputTimeLayout)
 		}
@@ -145,7 +150,7 @@ func (k kind) parse(s string) any {
 		return s + "h"
 	case k == price, k == percent:
 		return Decimal(s)
-	case k == dateTime:
+	case k == dateTime, k == saleTime:
 		return strings.Replace(s, "T", " ", 1)
 	case k == sites:
 		var all []any
@@ -203,7 +208,10 @@ var zoneNames = sync.OnceValue(func() []string {
 	return slices.DeleteFunc(timezone.Names(), func(name string) bool { return !place.MatchString(name) })
 })
 
-func zones(*Form) []Option {
+func zones(*Form) []Option { return TimeZones() }
+
+// TimeZones returns the choices for a time zone, after an empty one.
+func TimeZones() []Option {
 	return optionsOf("Choose…", zoneNames(), strings.NewReplacer("_", " ").Replace)
 }
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/input/jsonsize"
@@ -25,16 +26,28 @@ type Form struct {
 	Organizations []string          // those for which the person may create an event
 	Taken         func(string) bool // reports whether an event has this name; may be nil
 	Picture       []byte            // a new picture, or nil
-	Plan          []byte            // a seating plan from ConvertPlan, or nil
+	Plan          []byte            // a seating plan from venue.Convert, or nil
+	// OrderIsFixed is true if a sale has begun, so that the stage can no longer change which seats are best.
+	OrderIsFixed bool
+	// IsSavedPlan is true if the form edits the plan of a saved venue, which has neither prices nor blocked seats.
+	IsSavedPlan bool
+	// Notes are what Build wants the organizer to know before its file is applied.
+	Notes []string
 	// OneOfSeveralFiles is true if the event has other dates that this file does not describe. It then gets none.
 	OneOfSeveralFiles bool
-	// Marked are the seats that the step Allocations gives to the allocation whose row has the id Target, or to public
-	// sale if that is empty. Their indexes are those of the event as written: see eventspec.Spec.FreshLayout.
+	// Marked are the seats that the step Seats changes, or that the step Allocations gives to the allocation whose row has the
+	// id Target, or to public sale if that is empty. Their indexes are those of Spec: see eventspec.Spec.FreshLayout.
 	Marked []holdfast.SeatIndex
 	Target string
 
 	spec         *eventspec.Spec // the event as written; nil for a new one
 	stored       object          // its file
+	show         *eventspec.Show // nil for a single event
+	venues       []organizer.Venue
+	readPlan     func(slug, name string) (*eventfile.Plan, error)
+	changesPlans bool                         // the last file that was written has a new seating plan
+	opened       *eventspec.Date              // the date of show whose editor this is
+	renamed      map[string]map[string]string // for each list of the last file that was written, its entries' new names by their old
 	saved, typed map[string]string
 	rows         map[string][]string // for each list, the ids of its rows
 	errors       map[string]string   // by the name of an input or a row
@@ -53,20 +66,34 @@ const (
 	savedValuesMax = 1 << 17
 )
 
-// New returns a step's form, filled in from a stored event, or from a show and its dates.
-func New(step *Step, stored *eventspec.Spec, dates ...eventfile.DateSpec) (*Form, error) {
-	file, err := objectOf((&eventfile.File{Spec: *stored, Dates: dates}).Describe())
-	return newForm(step, file, new(stored.WithoutRemoved())), err
+// New returns a step's form, filled in from the file of a stored event or show. date names the date that was opened; a step
+// about seats shows that date's seating plan.
+func New(step *Step, stored eventfile.File, date string) (*Form, error) {
+	stored.Spec = stored.Spec.WithoutRemoved()
+	f := &Form{Step: step}
+	if len(stored.Dates) > 0 {
+		f.show = new(stored.Show())
+		f.opened = &f.show.Dates[max(0, slices.IndexFunc(stored.Dates, func(d eventspec.Date) bool { return d.Name == date }))]
+	}
+	if f.isOfOnePlan() {
+		stored = f.fileOfPlan()
+	}
+	file, err := objectOf(stored.Describe())
+	f.spec = &stored.Spec
+	return f.fill(file), err
 }
 
 // Draft returns the form Create. The caller completes the event that it builds with its organization and its checkout.
-func Draft(currency string) *Form { return newForm(Create, object{"currency": currency}, nil) }
+func Draft(currency string) *Form { return (&Form{Step: Create}).fill(object{"currency": currency}) }
 
-func newForm(step *Step, file object, spec *eventspec.Spec) *Form {
-	f := &Form{Step: step, spec: spec, stored: file, saved: map[string]string{}, typed: map[string]string{},
-		rows: map[string][]string{}, errors: map[string]string{}}
-	if step.prepare != nil {
-		step.prepare(file)
+func (f *Form) fill(file object) *Form {
+	f.stored = file
+	f.saved = map[string]string{}
+	f.typed = map[string]string{}
+	f.rows = map[string][]string{}
+	f.errors = map[string]string{}
+	if f.Step.prepare != nil {
+		f.Step.prepare(file)
 	}
 	for _, g := range f.groups() {
 		for _, entry := range file.list(g.list) {
@@ -177,7 +204,7 @@ func (f *Form) Read(posted url.Values) {
 			}
 		}
 	}
-	if f.Step == Allocations {
+	if f.Step == Allocations || f.Step == Seats {
 		f.readTarget(posted)
 	}
 }
@@ -199,6 +226,9 @@ func (f *Form) readRow(r row, posted url.Values, loaded map[string]string) (chan
 	for _, x := range r.fields {
 		name := r.prefix + x.key
 		mine := strings.TrimSpace(strings.ReplaceAll(strings.Join(posted[name], "\n"), "\r\n", "\n"))
+		if x.kind == saleTime {
+			mine = f.readSaleTime(name, mine, posted, loaded[name])
+		}
 		switch _, wasShown := loaded[name]; {
 		case x.kind == picture:
 			mine = loaded[name]
@@ -249,6 +279,9 @@ func (f *Form) Add(list string) {
 			f.rows[list] = append(f.rows[list], newRow+strconv.Itoa(n))
 			f.focus = rowName(list, newRow+strconv.Itoa(n))
 			f.typed[f.focus+".name"] = name
+			if list == "tiers" && f.stored.get("days") != nil {
+				f.typed[f.focus+".days"] = eventfile.AllDays
+			}
 			if f.Step == Allocations {
 				f.Target = newRow + strconv.Itoa(n)
 			}

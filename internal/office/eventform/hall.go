@@ -1,19 +1,14 @@
 package eventform
 
 import (
-	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
-	"path"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/input/photo"
-	"github.com/holdfast-db/holdfast/internal/input/venue"
 )
 
 // This file makes a hall from a template or from an uploaded plan.
@@ -55,8 +50,7 @@ func setHall(f *Form, file object) {
 	var hall eventfile.Event
 	switch f.typed[template.key] {
 	case "standing":
-		hall.Tiers = []eventfile.Tier{{Name: "Admission", Price: "25"}}
-		hall.Sections = []eventfile.Section{{Name: "Standing", Tier: "Admission", Capacity: uint32(f.size("places"))}}
+		hall.Tiers = []eventfile.Tier{{Name: "Admission", Price: "25", Quantity: uint32(f.size("places"))}}
 	case "arena":
 		hall = arena(f.size("places"), f.size("rows"), f.size("seats"))
 	case ownPlan.Value:
@@ -83,15 +77,24 @@ func setHall(f *Form, file object) {
 		f.Fail("", err.Error())
 		return
 	}
-	tiers, _ := parts["tiers"].([]any)
-	for i, name := range parts.names("tiers") {
-		if at := slices.Index(file.names("tiers"), name); at >= 0 {
-			tiers[i] = file.list("tiers")[at]
+	tiers, _ := file["tiers"].([]any)
+	for _, tier := range file.list("tiers") {
+		delete(tier, "quantity")
+	}
+	for _, tier := range parts.list("tiers") {
+		if at := slices.Index(file.names("tiers"), tier.text("name")); at >= 0 {
+			file.list("tiers")[at].set([]string{"quantity"}, tier.get("quantity"))
+		} else {
+			tiers = append(tiers, tier)
 		}
 	}
-	for _, key := range []string{"tiers", "sections", "shapes"} {
-		file.set([]string{key}, parts[key])
+	if f.show == nil { // a show keeps them until all its plans are known
+		tiers = slices.DeleteFunc(tiers, func(tier any) bool { return !slices.Contains(parts.names("tiers"), tier.(object).text("name")) })
 	}
+	f.changesPlans = f.show != nil
+	file["tiers"] = tiers
+	file.set([]string{"sections"}, parts["sections"])
+	file.set([]string{"shapes"}, parts["shapes"])
 }
 
 // The templates' coordinates are in the unit of event files, in which seats are 25 apart and rows 30.
@@ -172,18 +175,6 @@ func seatsOfSection(f *Form, entry object) string {
 	return fmt.Sprintf("%d in %d rows", seats, len(f.spec.Sections[i].Rows))
 }
 
-// PlanBytesMax limits an uploaded seating plan. It is enough for 60,000 seats from pretix.
-const PlanBytesMax = 8 << 20
-
-// ConvertBytes estimates the memory that ConvertPlan needs. An empty seat of pretix, "{}," takes the most for its size.
-func ConvertBytes(data []byte) int64 {
-	const bytesPerPart = 400
-	if len(data) > PlanBytesMax {
-		return 0 // it is refused at once
-	}
-	return int64(bytes.Count(data, []byte("{"))*bytesPerPart + 24*len(data))
-}
-
 // BuildBytes estimates the memory that Build needs.
 func (f *Form) BuildBytes() int64 {
 	uploads := eventfile.ParseBytes(f.Plan) + photo.DecodeBytes(f.Picture)
@@ -191,30 +182,4 @@ func (f *Form) BuildBytes() int64 {
 		return uploads
 	}
 	return uploads + eventfile.DescribeBytes(f.spec)
-}
-
-// ConvertPlan converts an uploaded seating plan for Form.Plan. The file's name says whether it is CSV, JSON of pretix,
-// or a plan of holdfast. It also returns what is surprising in the plan.
-func ConvertPlan(name string, data []byte) (plan []byte, surprises []string, err error) {
-	var text bytes.Buffer
-	out := eventfile.NewPlanWriter(&text)
-	switch extension := strings.ToLower(path.Ext(name)); {
-	case len(data) > PlanBytesMax:
-		err = fmt.Errorf("the file has more than %d MB", PlanBytesMax>>20)
-	case extension == ".json":
-		err = venue.ImportPretix(bytes.NewReader(data), nil, out)
-	case extension == ".yaml", extension == ".yml":
-		text.Write(data)
-	case extension == ".csv", extension == ".tsv", extension == ".txt":
-		err = venue.ImportCSV(bytes.NewReader(data), out)
-	default:
-		err = errors.New("this is not a CSV, JSON or YAML file; in a spreadsheet, save it as CSV UTF-8")
-	}
-	if err == nil && text.Len() > eventfile.BytesMax {
-		err = errors.New("the plan is too large for the dashboard: convert it with holdfast venue import")
-	}
-	if err != nil {
-		return nil, nil, err
-	}
-	return text.Bytes(), out.Surprises(), nil
 }

@@ -18,9 +18,14 @@ var (
 
 const templateDays = 3
 
-// setUpNewEvent fills a new event from its template.
+// setUpNewEvent fills a new event from its template, and from the saved venue that was picked.
 func setUpNewEvent(f *Form, file object) {
-	if file.text("starts") != "" && file.text(timeZone.key) == "" {
+	fillFromTemplate(f, file)
+	pickVenues(f, file)
+}
+
+func fillFromTemplate(f *Form, file object) {
+	if file.text("starts") != "" && file.text(timeZone.key) == "" && f.typed[savedVenue.key] == "" {
 		f.Fail(timeZone.key, "fill this in")
 		file.set(f.path(timeZone), timeZone.standIn)
 	}
@@ -38,8 +43,8 @@ func setUpNewEvent(f *Form, file object) {
 	event := festival(starts)
 	if kind == tourTemplate.Value {
 		event = tour(starts, f.size("rows"), f.size("seats"), f.size("balcony"))
-		delete(file, "starts")
 	}
+	delete(file, "starts")
 	parts, err := objectOf(event)
 	if err != nil {
 		f.Fail("", err.Error())
@@ -57,17 +62,13 @@ func festival(starts time.Time) eventfile.Event {
 	const places = 1000
 	var event eventfile.Event
 	var all []string
-	addKind := func(tier eventfile.Tier) {
-		event.Tiers = append(event.Tiers, tier)
-		event.Sections = append(event.Sections, eventfile.Section{Name: tier.Name, Tier: tier.Name, Capacity: places})
-	}
-	addKind(eventfile.Tier{Name: "Festival pass", Price: "120", Description: "All three days"})
+	event.Tiers = []eventfile.Tier{{Name: "Festival pass", Price: "120", Description: "All three days", Days: []string{eventfile.AllDays}}}
 	for i := range templateDays {
 		day := starts.AddDate(0, 0, i)
 		name := day.Weekday().String()
 		ends := time.Date(day.Year(), day.Month(), day.Day()+1, min(day.Hour(), 4), 0, 0, 0, time.UTC)
 		event.Days = append(event.Days, eventfile.Day{Name: name, Starts: localTime(day), Ends: localTime(ends), Capacity: places})
-		addKind(eventfile.Tier{Name: name + " ticket", Price: "50", Days: []string{name}})
+		event.Tiers = append(event.Tiers, eventfile.Tier{Name: name + " ticket", Price: "50", Days: []string{name}})
 		all = append(all, name)
 	}
 	event.Extras = []eventfile.Extra{{Name: "Camping", Price: "25", Stock: places / 2, Days: all}}

@@ -35,7 +35,14 @@ func settingIn(parent, path string) field {
 		x.label += " › " + strings.TrimSuffix(entry, "]")
 		return x
 	}
-	inner := settingIn(strings.TrimPrefix(parent+key+".", "dates."), rest) // a date has the settings of an event
+	inside := parent + key + "."
+	if inside == "dates." || inside == "plans." { // they have the settings of an event
+		inside = ""
+	}
+	inner := settingIn(inside, rest)
+	if key == "dates" && strings.HasPrefix(rest, typePrices) {
+		inner.label = "Own price: " + inner.label
+	}
 	inner.label = x.label + " › " + entry + " › " + inner.label
 	return inner
 }
@@ -76,6 +83,9 @@ var otherSettings = map[string]field{
 	"notify":           {label: "Notifications", kind: tick},
 
 	"venue.plan":           {label: "Seating plan"},
+	"venue.saved":          {label: "Saved venue"},
+	"plans":                {label: "Seating plans"},
+	"tiers.quantity":       {label: "Quantity", kind: number, options: options("", "As many as its days allow")},
 	"shapes":               {label: "Drawing of the hall", summarized: true},
 	"sections.names":       {label: "Names"},
 	"sections.rows":        {label: "Rows", summarized: true},
@@ -89,7 +99,7 @@ var otherSettings = map[string]field{
 			"tier", "When their price category is sold out", "never", "Never")},
 
 	"prices":             {label: "Own prices"},
-	"tiers.days":         {label: "Days", kind: ticks, options: options("", "All days")},
+	"tiers.days":         {label: "Days", kind: ticks, options: options(eventfile.AllDays, "All days")},
 	"entrances.admits":   {label: "Only for", kind: ticks, options: options("", "Every ticket")},
 	"tiers.price":        {label: "Price"},
 	"tiers.price_minor":  {label: "Price"},

@@ -48,7 +48,7 @@ func TestWordsForAChange(t *testing.T) {
 	for change, want := range map[string]string{
 		"checkout.account||acct_sandbox":                    "Account|–|Ours",
 		"phases[A].audience|code_a|code_b":                  "Phases › A › Who may buy||Changed",
-		"tiers[A].days|Friday|":                             "Price categories › A › Days|Friday|All days",
+		"tiers[A].days|Friday|all":                          "Price categories › A › Days|Friday|All days",
 		"checkout.mode|test|live":                           "Mode|Test: no money moves|Live",
 		"rules.cool_down|1m30s|none":                        "Wait after held seats have expired|90 seconds|none",
 		"phases[A].ballot.pay_within|1h|2d12h":              "Phases › A › Winners pay within|1 hour|60 hours",

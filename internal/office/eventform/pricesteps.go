@@ -66,4 +66,5 @@ func editPrices(f *Form, file object) {
 	}
 	delete(file, priceSteps)
 	promoteFirstType(file)
+	checkTicketTypes(f, file)
 }

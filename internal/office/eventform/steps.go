@@ -23,6 +23,10 @@ type Step struct {
 	edit func(*Form, object)
 	// finish, if set, changes the valid event. The result is checked again.
 	finish func(*Form, *eventspec.Spec)
+	// redraw, if set, returns other seats for the valid event, or nil. Allocations keep their seats by label.
+	redraw func(*Form, *eventspec.Spec) *eventspec.Spec
+	// ofPlan is true if the step is about one seating plan of a show: see scope.go.
+	ofPlan bool
 }
 
 // A group is a card with fields. If it has a list, the fields repeat for each entry of that list in the event file.
@@ -83,7 +87,7 @@ var Create = &Step{Path: "new", Title: "New event", edit: setUpNewEvent, groups:
 		{key: "organization", label: "The event belongs to", kind: choice, get: always(""),
 			options: func(f *Form) []Option { return optionsOf("", f.Organizations, strings.Clone)[1:] }},
 	}},
-	{title: "What and when", fields: []field{title, starts, timeZone, currency, venueName,
+	{title: "What and when", fields: []field{title, starts, timeZone, currency, savedVenue, venueName,
 		{key: "name", label: "Address in the shop", kind: address, width: 6, standIn: "event", derive: fromTitle,
 			hint: "Empty: made from the title. It cannot be changed later."}}},
 	{title: "To start with", intro: "You can change all of it in the next steps, or upload your own seating plan.",
@@ -102,9 +106,11 @@ var Details = &Step{Path: "details", Title: "Details", edit: editDetails, groups
 	}},
 	{title: "When and where", intro: "All times are local times of the venue.", fields: []field{
 		{key: "doors", label: "Doors open", kind: dateTime, shown: isSingle},
-		{key: "starts", label: "Starts", kind: dateTime, shown: isSingle},
-		{key: "ends", label: "Ends", kind: dateTime, shown: isSingle},
-		{key: "venue.name", label: "Venue"}, {key: "venue.address", label: "Address"}, timeZone,
+		{key: "starts", label: "Starts", kind: dateTime, shown: hasOwnTimes},
+		{key: "ends", label: "Ends", kind: dateTime, shown: hasOwnTimes},
+		savedVenue,
+		{key: "venue.name", label: "Venue", width: 3}, {key: "venue.city", label: "City", width: 2},
+		{key: "venue.address", label: "Address", width: 3}, timeZone,
 	}},
 	allDates,
 	furtherDates,
@@ -116,11 +122,13 @@ var Details = &Step{Path: "details", Title: "Details", edit: editDetails, groups
 }}
 
 // Hall is the step for the sections of the hall.
-var Hall = &Step{Path: "hall", Title: "Hall", groups: []group{
+var Hall = &Step{Path: "hall", Title: "Hall", ofPlan: true, groups: []group{
+	datesOfPlan,
 	{
 		title: "Sections",
 		list:  "sections",
 		add:   "Add a section",
+		intro: "Ticket types without seats have their quantities under Prices.",
 		refs:  []string{"allocations.*.seats.*.section", "dates.*.allocations.*.seats.*.section"},
 		shown: func(f *Form) bool { return len(f.stored.list("sections")) <= sectionsShownMax },
 		fields: []field{
@@ -138,7 +146,8 @@ var Hall = &Step{Path: "hall", Title: "Hall", groups: []group{
 const sectionsShownMax = 200
 
 // ReplaceHall is the form that gives an event another hall.
-var ReplaceHall = &Step{Path: "plan", Title: "Hall", edit: setHall, groups: []group{
+var ReplaceHall = &Step{Path: "plan", Title: "Hall", edit: setHall, ofPlan: true, groups: []group{
+	datesOfNewPlan,
 	{title: "Choose a hall", fields: []field{
 		{key: template.key, label: template.label, kind: tiles, width: 12, get: template.get,
 			options: func(*Form) []Option { return append(slices.Clip(templates), ownPlan) }},
@@ -161,11 +170,8 @@ var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edi
 			{key: "per_order", label: "At most per order", kind: number, example: "No limit"},
 			{key: "needs_code", label: "Only with an access code", kind: tick},
 		}},
-	{title: "Price categories", list: "tiers", add: "Add a price category", columns: priceColumns,
-		refs: []string{"sections.*.tier", "sections.*.rows.*.tier", "sections.*.rows.*.seat_tiers.!", "dates.*.prices.?",
-			"entrances.*.admits.*"},
-		fields: []field{name, {key: "description", label: "Description", example: "Shown if there are no numbered seats"},
-			daysField("None ticked: a pass for all days.")}},
+	ticketTypes,
+	priceCategories,
 	{
 		title:   "Early bird prices",
 		list:    priceSteps,
@@ -177,7 +183,7 @@ var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edi
 			{key: "name", label: "Name", width: 6, example: "Early bird", standIn: anyName},
 			{key: "tier", label: "Price category", kind: choice, width: 6, options: tierRows,
 				get: func(_ *Form, entry object) string { return entry.text("tier") }},
-			{key: "until", label: "Ends", kind: dateTime, width: 6},
+			{key: "until", label: "Ends", kind: saleTime, width: 6},
 			{key: "seats", label: "Or after this many seats", kind: number, width: 6},
 		},
 	},
@@ -213,13 +219,13 @@ var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edi
 }}
 
 // Allocations is the step for the seats that are kept off public sale.
-var Allocations = &Step{Path: "allocations", Title: "Allocations", finish: allocate, groups: []group{
+var Allocations = &Step{Path: "allocations", Title: "Allocations", finish: allocate, ofPlan: true, groups: []group{
 	{title: "Allocations", list: "allocations", add: "Add an allocation", columns: standingColumns,
 		intro: "Keep seats off public sale, for sponsors, the press or members. A code or a phase unlocks them.",
 		refs:  []string{"phases.*.allocations.*", "dates.*.allocations.*.name"}, fields: []field{
 			name,
 			{key: "owner", label: "For whom"},
-			{key: "release", label: "The rest goes on sale", kind: dateTime},
+			{key: "release", label: "The rest goes on sale", kind: saleTime},
 		}},
 }}
 
@@ -229,8 +235,8 @@ var Phases = &Step{Path: "phases", Title: "Sale", prepare: hideDefaultBeacons, e
 		intro: "Who may buy, and when. Phases open and close by themselves. Without any, you open the sale by hand.",
 		fields: append([]field{
 			{key: "name", label: "Name", example: "General sale", standIn: anyName},
-			{key: "opens", label: "Opens", kind: dateTime},
-			{key: "closes", label: "Closes", kind: dateTime, hint: "Empty: when the next phase begins."},
+			{key: "opens", label: "Opens", kind: saleTime},
+			{key: "closes", label: "Closes", kind: saleTime, hint: "Empty: when the next phase begins."},
 			{
 				key:   "audience",
 				label: "Who may buy",
@@ -365,6 +371,8 @@ var Checkout = &Step{Path: "checkout", Title: "Checkout", groups: []group{
 			example: inMinutes(eventspec.HoldTTLMsDefault),
 		},
 		{key: "rules.no_orphans", label: "Buyers must not leave single seats free", kind: tick, width: 12},
+		{key: "show_stock", label: "Show buyers exactly how many tickets are left", kind: tick, width: 12,
+			hint: "Otherwise they learn only whether few are."},
 	}},
 	{title: "After the purchase", fields: []field{
 		{key: "transfers.enabled", label: "People can pass a ticket on to a friend", kind: tick, width: 6},

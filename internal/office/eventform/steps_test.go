@@ -53,7 +53,7 @@ func TestPassingOnAndResaleCanBeSet(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f, _ := New(Checkout, &stored.Spec)
+	f, _ := New(Checkout, stored, "")
 	f.Read(url.Values{"saved": {f.Saved()}, "resale.enabled": {ticked}, "resale.until_hours_before": {"24"}})
 	file, ok := f.Build()
 	if s := &file.Spec; !ok || s.Transfers.Enabled || !s.Resale.Enabled || s.Resale.HoursBefore != 24 {

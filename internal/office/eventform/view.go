@@ -40,6 +40,7 @@ type Input struct {
 	Options              []Option
 	Error                string
 	Focus                bool
+	Distance             *Distance // only for the control saletime
 }
 
 // Mistake is one line of the summary above a form. Anchor and Label are empty if it belongs to no input.
@@ -97,6 +98,8 @@ func (f *Form) input(name string, x field) Input {
 		in.After = "min"
 	case hours:
 		in.After = "hours"
+	case saleTime:
+		in.Value, in.Distance = distanceOf(in.Value)
 	case address:
 		in.Before = "/e/"
 	}

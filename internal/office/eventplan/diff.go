@@ -20,10 +20,19 @@ import (
 type Difference = organizer.Difference
 
 // Diff returns the fields that differ between two versions of an event, in the order in which an event file lists them.
-func Diff(before, after *eventspec.Spec) (changes []Difference, err error) {
-	was := eventfile.Describe(before)
-	now := eventfile.Describe(after)
-	dropEqualSections(&was, &now)
+func Diff(before, after *eventspec.Spec) ([]Difference, error) {
+	changes, err := DiffFiles(&eventfile.File{Spec: *before}, &eventfile.File{Spec: *after})
+	return append(changes, movedTimes(before, after)...), err
+}
+
+// DiffFiles is like Diff for two files, of which it compares only the text. Dates and plans are matched by their names.
+func DiffFiles(before, after *eventfile.File) (changes []Difference, err error) {
+	was := before.Describe()
+	now := after.Describe()
+	was.SkipDefaults = nil
+	now.SkipDefaults = nil
+	dropEqualSections(&was.Sections, &now.Sections)
+	comparePlans(was.Plans, now.Plans)
 	olds, err := fieldValues(&was)
 	if err != nil {
 		return nil, err
@@ -47,22 +56,36 @@ func Diff(before, after *eventspec.Spec) (changes []Difference, err error) {
 			changes = append(changes, f)
 		}
 	}
-	return append(changes, movedTimes(before, after)...), nil
+	return changes, nil
+}
+
+// comparePlans leaves only the differing sections of plans that are in both lists, and only the names of the others.
+func comparePlans(was, now []eventfile.DatePlan) {
+	for _, lists := range [][2][]eventfile.DatePlan{{was, now}, {now, was}} {
+		for i := range lists[0] {
+			plan := &lists[0][i]
+			if at := slices.IndexFunc(lists[1], func(p eventfile.DatePlan) bool { return p.Name == plan.Name }); at >= 0 {
+				dropEqualSections(&plan.Sections, &lists[1][at].Sections)
+			} else {
+				*plan = eventfile.DatePlan{Name: plan.Name}
+			}
+		}
+	}
 }
 
 // dropEqualSections removes the sections that both descriptions have. Listing the fields of a stadium takes seconds.
-func dropEqualSections(a, b *eventfile.Event) {
+func dropEqualSections(a, b *[]eventfile.Section) {
 	byName := map[string]eventfile.Section{}
-	for _, section := range a.Sections {
+	for _, section := range *a {
 		byName[section.Name] = section
 	}
 	equal := map[string]bool{}
-	for _, section := range b.Sections {
+	for _, section := range *b {
 		equal[section.Name] = reflect.DeepEqual(byName[section.Name], section)
 	}
 	isEqual := func(section eventfile.Section) bool { return equal[section.Name] }
-	a.Sections = slices.DeleteFunc(a.Sections, isEqual)
-	b.Sections = slices.DeleteFunc(b.Sections, isEqual)
+	*a = slices.DeleteFunc(*a, isEqual)
+	*b = slices.DeleteFunc(*b, isEqual)
 }
 
 // movedTimes returns the fields whose local time is unchanged but now means a different instant, for example because

@@ -88,6 +88,13 @@ func Warnings(p *view.Plan) (warnings []string) {
 		warnings = append(warnings, fmt.Sprintf(
 			`seats from "event allocate" lose their allocation, and are blocked if they are free: %d`, p.Unallocated))
 	}
+	if limits := p.Next.DayLimits(); limits.Any() && eventspec.Equal(p.Current.Spec.Allocations, p.Next.Allocations) {
+		for day, room := range limits.Room(p.Current.Stock) {
+			if room < 0 {
+				warnings = append(warnings, fmt.Sprintf("%s has no room for %d tickets of the allocations", p.Next.Days[day].Name, -room))
+			}
+		}
+	}
 	if p.RevokedCodes > 0 {
 		warnings = append(warnings, fmt.Sprintf(
 			"access codes are revoked, because their phase, allocation, price type or seat is gone: %d",
@@ -105,13 +112,22 @@ func Apply(ctx context.Context, c *client.Client, f eventfile.File, opts ...Opti
 	}
 	f.Spec.Status = eventspec.StatusDraft
 	applied, err := Put(ctx, c, f.Spec, opts...)
-	if err != nil || f.Picture == nil {
+	if err != nil {
 		return applied, err
 	}
-	if _, err = c.Picture(ctx, applied.EventRef); errors.Is(err, holdfast.NotFound) {
-		err = conn.Of(c).Send(ctx, applied.EventRef, &command.PutPicture{Data: f.Picture})
+	return applied, putPicture(ctx, c, applied.EventRef, f.Picture)
+}
+
+// putPicture uploads an event's image, unless that is nil or its shard has it.
+func putPicture(ctx context.Context, c *client.Client, event holdfast.EventRef, data []byte) error {
+	if data == nil {
+		return nil
 	}
-	return applied, err
+	_, err := c.Picture(ctx, event)
+	if errors.Is(err, holdfast.NotFound) {
+		err = conn.Of(c).Send(ctx, event, &command.PutPicture{Data: data})
+	}
+	return err
 }
 
 // Publish shows a draft to visitors and starts its schedule, unless eventcheck.MayOpen refuses that to the user. It

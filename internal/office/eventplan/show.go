@@ -1,13 +1,11 @@
 package eventplan
 
-// This file plans and exports the file of a show, which describes one event for each date.
+// This file plans, applies and exports an event file. That of a show describes one event for each date.
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -18,106 +16,119 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/accesscode"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
+
+// FilePlan is what a file would do.
+type FilePlan struct {
+	File eventfile.File // each of its dates has a name
+	// Steps has one for each event of the file, in its order, and then one for each date that it drops.
+	Steps []Step
+	// Before is the file that File replaces, with the dates that have a step. It is zero for a single event, and for a new show.
+	Before eventfile.File
+	// Version is that of the show's record or, without one, of the event. It is 0 if there is neither yet.
+	Version uint32
+
+	recordVersion uint32
+	anyDate       holdfast.EventRef // of the show, if it has one
+}
 
 // A Step is what a file does to one event.
 type Step struct {
 	view.Plan
-	File eventfile.File // of this event alone; zero if it is to be deleted
+	Untouched bool // the date is over or cancelled, and stays as it is
 }
 
 // Deletes reports whether the event is a date that the file no longer has.
 func (s *Step) Deletes() bool { return s.Next.Status == eventspec.StatusDeleted }
 
-// Apply carries out the step. It is safe to repeat after an error.
-func (s *Step) Apply(ctx context.Context, c *client.Client, opts ...Option) (Applied, error) {
-	if s.Deletes() {
-		return Applied{EventRef: s.Current.EventRef}, Delete(ctx, c, s.Current.EventRef)
-	}
-	applied, err := Apply(ctx, c, s.File, opts...)
-	if err == nil && s.IsNew() && s.Next.Details.Show != "" {
-		err = accesscode.Inherit(ctx, c, applied.EventRef)
-	}
-	return applied, err
-}
-
-// UpdateTogether carries out the steps that change existing dates, in one command: all or none. Dates that are together
-// larger than the largest event need several commands. changed says whether any has succeeded. Step.Apply does the rest.
-func UpdateTogether(ctx context.Context, c *client.Client, steps []Step, opts ...Option) (changed bool, err error) {
-	updates := slices.DeleteFunc(slices.Clone(steps), func(s Step) bool { return s.IsNew() || s.Deletes() || s.Untouched() })
-	if len(updates) < 2 {
-		return false, nil
-	}
-	perCommand := eventspec.DatesMax
-	for i := range updates {
-		spec := &updates[i].File.Spec
-		spec.Status = eventspec.StatusDraft
-		*spec = spec.WithoutRemoved()
-		*spec = spec.AsNew()
-		perCommand = min(perCommand, command.DatesPerPut(spec), command.DatesPerPut(&updates[i].Current.Spec))
-	}
-	for dates := range slices.Chunk(updates, perCommand) {
-		put := &command.PutEvent{ExpectedVersion: dates[0].Current.Version, Spec: dates[0].File.Spec,
-			Confirm: changeOptionsOf(opts).confirm}
-		for _, other := range dates[1:] {
-			put.Dates = append(put.Dates, command.DateUpdate{Event: other.Current.ID, ExpectedVersion: other.Current.Version,
-				Date: put.Spec.DateOf(&other.File.Spec)})
-		}
-		if err := conn.Of(c).Send(ctx, dates[0].Current.EventRef, put); err != nil {
-			return changed, err
-		}
-		changed = true
-	}
-	return changed, nil
-}
-
-// Steps asks the cluster what a file would do to each of its events, and changes nothing. Dates that are over or
-// cancelled stay as they are, and the file need not list them. version is that of the events before: see Version.
-func Steps(ctx context.Context, c *client.Client, f eventfile.File) (steps []Step, version uint32, err error) {
+// PlanFile asks the cluster what a file would do, and changes nothing. Dates that are over or cancelled stay as they are,
+// and so do those with a file of their own, unless this one lists them.
+func PlanFile(ctx context.Context, c *client.Client, f eventfile.File) (FilePlan, error) {
 	if len(f.Dates) == 0 {
-		plan, err := Make(ctx, c, f.Spec)
-		return []Step{{Plan: plan, File: f}}, plan.Current.Version, err
+		return planEvent(ctx, c, f)
 	}
 	existing, err := Dates(ctx, c, f.Spec.ShowKey())
 	if err != nil {
-		return nil, 0, err
+		return FilePlan{}, err
+	}
+	record, err := Record(ctx, c, existing)
+	if err != nil {
+		return FilePlan{}, err
 	}
 	f.Dates = slices.Clone(f.Dates)
 	nameByStart(f.Dates, existing)
-	specs := f.Events()
-	for _, spec := range specs {
+	f.NameNewDates(nil)
+	p := FilePlan{File: f, Version: record.Version, recordVersion: record.Version}
+	before := record.Show
+	for i := range existing {
+		p.anyDate = existing[i].EventRef
+		if record.Version == 0 {
+			p.Version = max(p.Version, existing[i].Version)
+		}
+	}
+	if len(existing) == 1 && record.Version == 0 {
+		before = ShowOfOne(&existing[0].Spec)
+	}
+
+	for _, spec := range f.Events() {
 		i := slices.IndexFunc(existing, func(e view.Event) bool { return e.Name == spec.Name })
 		if i >= 0 && existing[i].IsPast() && existing[i].Spec.Details.Starts == spec.Details.Starts {
-			steps = append(steps, Step{Plan: view.Plan{Current: existing[i], Next: existing[i].Spec}})
+			p.Steps = append(p.Steps, Step{Plan: view.Plan{Current: existing[i], Next: existing[i].Spec}, Untouched: true})
 			continue
 		}
 		plan, err := Make(ctx, c, spec)
 		if err != nil {
-			return nil, 0, err
+			return FilePlan{}, err
 		}
 		if i >= 0 && plan.Current.Version != existing[i].Version {
-			return nil, 0, &holdfast.Refusal{Op: "plan event", Outcome: holdfast.EventChanged}
+			return FilePlan{}, &holdfast.Refusal{Op: "plan event", Outcome: holdfast.EventChanged}
 		}
-		steps = append(steps, Step{Plan: plan, File: eventfile.File{Spec: spec, Picture: f.Picture}})
+		p.Steps = append(p.Steps, Step{Plan: plan})
 	}
 	for _, e := range existing {
-		if !e.IsPast() && !slices.ContainsFunc(specs, func(s eventspec.Spec) bool { return s.Name == e.Name }) {
-			steps = append(steps, removal(e))
+		if !e.IsPast() && hasDate(before.Dates, e.Name) && !hasDate(f.Dates, e.Name) {
+			p.Steps = append(p.Steps, removal(e))
 		}
 	}
-	return steps, Version(existing), nil
+	p.Before = eventfile.FileOf(before.Only(slices.DeleteFunc(slices.Clone(before.Dates), func(d eventspec.Date) bool {
+		return !slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Next.Name == d.Name })
+	})))
+	return p, nil
 }
 
-// Untouched reports whether the step is about a date that is over or cancelled, and stays as it is.
-func (s *Step) Untouched() bool { return !s.Deletes() && s.File.Spec.Name == "" }
+// planEvent plans the file of one event. That must not follow a show's record, whose next change would undo it.
+func planEvent(ctx context.Context, c *client.Client, f eventfile.File) (FilePlan, error) {
+	plan, err := Make(ctx, c, f.Spec)
+	if err == nil && !plan.IsNew() && plan.Changes() && plan.Current.Spec.Details.Show != "" {
+		var record view.Show
+		record, err = Record(ctx, c, []view.Event{plan.Current})
+		if hasDate(record.Dates, f.Spec.Name) {
+			plan.Refusal = &holdfast.Refusal{Op: "plan event", Outcome: holdfast.EventConflict, Field: "dates",
+				Reason: fmt.Sprintf("%s is a date of the show %s: export the show's file, and change it there",
+					f.Spec.Name, record.Spec.ShowName())}
+		}
+	}
+	return FilePlan{File: f, Steps: []Step{{Plan: plan}}, Version: plan.Current.Version}, err
+}
+
+// ShowOfOne returns the show whose only date is an event that was described by itself. That date overrides nothing.
+func ShowOfOne(s *eventspec.Spec) eventspec.Show {
+	d := &s.Details
+	return eventspec.Show{Spec: s.AsDraft(), Dates: []eventspec.Date{{Name: s.Name, Doors: d.Doors, Starts: d.Starts, Ends: d.Ends}}}
+}
+
+func hasDate(dates []eventspec.Date, name string) bool {
+	return slices.ContainsFunc(dates, func(d eventspec.Date) bool { return d.Name == name })
+}
 
 // nameByStart gives each date without a name that of the existing date with the same start, if there is one.
-func nameByStart(dates []eventfile.DateSpec, existing []view.Event) {
+func nameByStart(dates []eventspec.Date, existing []view.Event) {
 	for _, e := range existing {
-		i := slices.IndexFunc(dates, func(d eventfile.DateSpec) bool {
+		i := slices.IndexFunc(dates, func(d eventspec.Date) bool {
 			return d.Name == "" && d.Starts.UnixMs == e.Spec.Details.Starts.UnixMs
 		})
-		if i >= 0 && !slices.ContainsFunc(dates, func(d eventfile.DateSpec) bool { return d.Name == e.Name }) {
+		if i >= 0 && !hasDate(dates, e.Name) {
 			dates[i].Name = e.Name
 		}
 	}
@@ -135,6 +146,129 @@ func removal(e view.Event) Step {
 		}
 	}
 	return step
+}
+
+// Changes reports whether applying the plan changes an event or the show's record.
+func (p *FilePlan) Changes() bool {
+	if slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Changes() }) {
+		return true
+	}
+	if p.recordVersion == 0 {
+		return false
+	}
+	before := p.Before.Show()
+	after := p.written()
+	return !eventspec.SameShared(before.Spec, after.Spec) || slices.ContainsFunc(after.Dates, func(d eventspec.Date) bool {
+		at := slices.IndexFunc(before.Dates, func(was eventspec.Date) bool { return was.Name == d.Name })
+		return at < 0 || !eventspec.Equal(before.Dates[at], d)
+	})
+}
+
+// written returns the file's show as the cluster takes it, without the dates that stay untouched.
+func (p *FilePlan) written() eventspec.Show {
+	show := p.File.Show()
+	show.Spec = show.Spec.AsDraft()
+	return show.Only(slices.DeleteFunc(show.Dates, func(d eventspec.Date) bool { return p.step(d.Name).Untouched }))
+}
+
+func (p *FilePlan) step(name string) *Step {
+	return &p.Steps[slices.IndexFunc(p.Steps, func(s Step) bool { return s.Next.Name == name })]
+}
+
+// Apply carries out a plan, and returns the file's first event. The new dates of a show get their names all or none, and
+// the others change all or none, unless they are together larger than one command. An error after a part has been applied
+// is of the kind holdfast.Unknown. It is safe to plan and apply the file again.
+func (p *FilePlan) Apply(ctx context.Context, c *client.Client, opts ...Option) (holdfast.EventRef, error) {
+	if len(p.File.Dates) == 0 {
+		applied, err := Apply(ctx, c, p.File, append(opts, IfVersion(p.Version))...)
+		if err == nil && p.Steps[0].IsNew() && p.File.Spec.Details.Show != "" {
+			err = accesscode.Inherit(ctx, c, applied.EventRef)
+		}
+		return applied.EventRef, err
+	}
+	a := application{plan: p, c: c, events: map[string]Applied{}}
+	for _, step := range p.Steps {
+		a.events[step.Next.Name] = Applied{EventRef: step.Current.EventRef, Version: step.Current.Version}
+	}
+	err := a.run(ctx, changeOptionsOf(opts).confirm)
+	if err != nil && a.hasBegun {
+		err = &holdfast.Error{Kind: holdfast.Unknown, Op: "apply event", Err: err,
+			Message: "only a part of the file is applied: plan and apply it again"}
+	}
+	return a.events[p.File.Dates[0].Name].EventRef, err
+}
+
+// application is the progress of applying a show's file.
+type application struct {
+	plan     *FilePlan
+	c        *client.Client
+	events   map[string]Applied // by name
+	hasBegun bool               // something has changed
+}
+
+func (a *application) run(ctx context.Context, confirm bool) error {
+	show := a.plan.written()
+	if err := a.createDates(ctx, &show); err != nil {
+		return err
+	}
+	anyDate := a.plan.anyDate
+	if len(show.Dates) > 0 {
+		anyDate = a.events[show.Dates[0].Name].EventRef
+	}
+	version := a.plan.recordVersion
+	for _, part := range show.Split(command.ShowBytesMax) {
+		if version == 0 && len(part.Dates) == 0 {
+			break // all dates are past, and there is no record to change
+		}
+		put := &command.PutShow{ExpectedVersion: version, Show: part, Confirm: confirm}
+		for _, d := range part.Dates {
+			put.Events = append(put.Events, command.DateEvent{Event: a.events[d.Name].ID, ExpectedVersion: a.events[d.Name].Version})
+		}
+		result, err := conn.Of(a.c).Submit(ctx, anyDate, put)
+		if err != nil {
+			return err
+		}
+		version = result.Version
+		a.hasBegun = true
+	}
+	if len(show.Dates) > 0 { // the dates share their shard, which stores each image once
+		if err := putPicture(ctx, a.c, anyDate, a.plan.File.Picture); err != nil {
+			return err
+		}
+	}
+	for _, step := range a.plan.Steps {
+		if !step.Deletes() {
+			continue
+		}
+		if err := Delete(ctx, a.c, step.Current.EventRef); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (a *application) createDates(ctx context.Context, show *eventspec.Show) error {
+	added := show.Only(slices.DeleteFunc(slices.Clone(show.Dates), func(d eventspec.Date) bool { return !a.plan.step(d.Name).IsNew() }))
+	if len(added.Dates) == 0 {
+		return nil
+	}
+	for _, part := range added.Split(command.ShowBytesMax) {
+		if err := conn.Of(a.c).SubmitToDirectory(ctx, &command.AssignDates{Show: part}); err != nil {
+			return err
+		}
+		a.hasBegun = true
+	}
+	for _, d := range added.Dates {
+		applied, err := Put(ctx, a.c, added.Event(&d))
+		if err == nil {
+			err = accesscode.Inherit(ctx, a.c, applied.EventRef)
+		}
+		if err != nil {
+			return err
+		}
+		a.events[d.Name] = applied
+	}
+	return nil
 }
 
 // Dates returns the dates of a show, ordered by their start; none if there is no such show.
@@ -156,41 +290,44 @@ func Dates(ctx context.Context, c *client.Client, show eventspec.ShowKey) ([]vie
 	return nil, nil
 }
 
-// Version returns a number that changes whenever a date changes, is added or is removed. For one date it is the version
-// of that event, and for none it is 0.
-func Version(dates []view.Event) uint32 {
-	switch len(dates) {
-	case 0:
-		return 0
-	case 1:
-		return dates[0].Version
+// Record returns the record of the show to which some dates belong. It is zero if there is none. It asks a date that is in
+// memory, or else the last one.
+func Record(ctx context.Context, c *client.Client, dates []view.Event) (record view.Show, err error) {
+	for _, date := range slices.Backward(dates) {
+		if !date.Offloaded {
+			record, err = conn.Ask(ctx, c, date.EventRef, query.Show, query.None{})
+			break
+		}
 	}
-	var b []byte
-	for _, e := range dates {
-		b = binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(b, uint32(e.ID)), e.Version)
+	for i := len(dates) - 1; i >= 0 && err == nil && record.Version == 0; i-- {
+		if dates[i].Offloaded && dates[i].Spec.Details.Show != "" {
+			record, err = conn.Ask(ctx, c, dates[i].EventRef, query.Show, query.None{})
+		}
 	}
-	return crc32.ChecksumIEEE(b)>>2 | 1<<30 // it fits the int32 of generated clients, and is no event's version
+	return record, err
 }
 
-// Export returns the file of an event and its version. For a date of a show, that is the file of all dates that are
-// still to come, unless they were described one by one and differ too much.
+// Export returns the file of an event and its version. For a date of a show, that is the show's file with the dates that are
+// still to come, or else with its last. A date with a file of its own has that, while it is to come.
 func Export(ctx context.Context, c *client.Client, e *view.Event) (eventfile.File, uint32, error) {
 	dates, err := c.Dates(ctx, e)
 	if err != nil {
 		return eventfile.File{}, 0, err
 	}
-	var coming []eventspec.Spec
-	for _, date := range dates {
-		if !date.IsPast() {
-			coming = append(coming, date.Spec)
-		}
+	record, err := Record(ctx, c, dates)
+	if err != nil {
+		return eventfile.File{}, 0, err
 	}
-	if len(dates) > 1 && len(coming) > 0 {
-		if f, ok := eventfile.ShowOf(coming); ok {
-			return f, Version(dates), nil
-		}
+	if len(record.Dates) == 0 || !e.IsPast() && !hasDate(record.Dates, e.Name) {
+		return eventfile.File{Spec: e.Spec}, e.Version, nil
 	}
-	return eventfile.File{Spec: e.Spec}, e.Version, nil
+	coming := slices.DeleteFunc(slices.Clone(record.Dates), func(d eventspec.Date) bool {
+		return slices.ContainsFunc(dates, func(date view.Event) bool { return date.Name == d.Name && date.IsPast() })
+	})
+	if len(coming) == 0 {
+		coming = record.Dates[len(record.Dates)-1:]
+	}
+	return eventfile.FileOf(record.Only(coming)), record.Version, nil
 }
 
 // PublishAll publishes the dates of an event's show that are still drafts, or the event if it is the only date. It returns

@@ -24,36 +24,34 @@ sections: [{name: Floor, tier: A, capacity: 5}]
 dates: [{starts: 2091-03-12 19:30}, {starts: 2091-03-13 19:30}, {starts: 2091-03-14 19:30}]
 `))
 	must(t, err)
-	plan := func() []eventplan.Step {
-		steps, _, err := eventplan.Steps(t.Context(), c, file)
+	plan := func() *eventplan.FilePlan {
+		p, err := eventplan.PlanFile(t.Context(), c, file)
 		must(t, err)
-		return steps
+		return &p
 	}
 	wantTitles := func(want string) {
 		t.Helper()
-		for _, step := range plan() {
+		for _, step := range plan().Steps {
 			if step.Current.Spec.Title != want {
 				t.Errorf("%s is called %q, want %q", step.Current.Name, step.Current.Spec.Title, want)
 			}
 		}
 	}
-	for _, step := range plan() {
-		_, err := step.Apply(t.Context(), c)
-		must(t, err)
-	}
+	_, err = plan().Apply(t.Context(), c)
+	must(t, err)
 
 	last := file.Events()[2]
 	last.Details.Venue.Name = "Park"
 	file.Spec.Title = "After"
-	steps := plan()
+	stale := plan()
 	_, err = eventplan.Put(t.Context(), c, last) // a colleague is faster
 	must(t, err)
-	if changed, err := eventplan.UpdateTogether(t.Context(), c, steps); changed || !errors.Is(err, holdfast.EventChanged) {
-		t.Errorf("the stale edit: %t, %v", changed, err)
+	if _, err := stale.Apply(t.Context(), c); !errors.Is(err, holdfast.EventChanged) {
+		t.Errorf("the stale edit: %v", err)
 	}
 	wantTitles("Before")
 
-	_, err = eventplan.UpdateTogether(t.Context(), c, plan())
+	_, err = plan().Apply(t.Context(), c)
 	must(t, err)
 	wantTitles("After")
 }
@@ -68,8 +66,8 @@ func TestAnEditCannotReachAnotherOrganization(t *testing.T) {
 	victim := cluster.LoadEvent(theirs)
 	own.Title = "Taken over"
 	answer := func(other holdfast.EventID) error {
-		return conn.Of(cluster.Client()).Send(t.Context(), event, &command.PutEvent{ExpectedVersion: 1, Spec: own, Confirm: true,
-			Dates: []command.DateUpdate{{Event: other, ExpectedVersion: 1, Date: eventspec.Date{Name: "gala"}}}})
+		return conn.Of(cluster.Client()).Send(t.Context(), event, &command.PutShow{Confirm: true,
+			Show: eventspec.Show{Spec: own, Dates: []eventspec.Date{{Name: "gala"}}}, Events: []command.DateEvent{{Event: other, ExpectedVersion: 1}}})
 	}
 	refusal := answer(victim.ID)
 	if unknown := answer(victim.ID + 1); refusal == nil || unknown == nil || refusal.Error() != unknown.Error() {

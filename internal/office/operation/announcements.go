@@ -50,6 +50,7 @@ func init() {
 		for _, day := range days {
 			change += fmt.Sprintf(" “%s” starts on %s.", day.Name, eventinfo.Date(day.Starts.UnixMs, &c.Event.Spec, locale.English))
 		}
+		change += saleAfterPostponement(c.Event.Spec, to.command(c.Event, false), c.now())
 		return c.announcement(holdfast.NotificationPostponed, change, in.Text, func(s *eventspec.Spec, o *holdfast.Order) {
 			s.Days = days
 			d := &s.Details
@@ -66,7 +67,7 @@ func init() {
 	})
 	handle(organizer.PreviewVenueChange, func(c *Call, in *organizer.VenueChange) (organizer.Announcement, error) {
 		venue := newVenue(in)
-		change := "New venue: " + strings.Trim(venue.Name+", "+venue.Address, ", ") + "."
+		change := "New venue: " + eventinfo.Place(venue) + "."
 		return c.announcement(holdfast.NotificationVenueChanged, change, "",
 			func(s *eventspec.Spec, _ *holdfast.Order) { s.Details.Venue = venue })
 	})
@@ -85,7 +86,7 @@ func init() {
 }
 
 func newVenue(in *organizer.VenueChange) eventspec.Venue {
-	return eventspec.Venue{Name: strings.TrimSpace(in.Name), Address: strings.TrimSpace(in.Address)}
+	return eventspec.Venue{Name: strings.TrimSpace(in.Name), City: strings.TrimSpace(in.City), Address: strings.TrimSpace(in.Address)}
 }
 
 // announcement asks the shard whom a change would concern, and writes the mail for one of them. pretend makes the change

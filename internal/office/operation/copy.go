@@ -34,13 +34,15 @@ func copyShow(c *Call, in *organizer.ShowCopy) (list organizer.DateList, _ error
 	}
 	original := &c.Event.Spec
 	if c.namesShow {
-		original = &dates[len(dates)-1].Spec
+		if original, err = c.sharedDescription(dates); err != nil {
+			return list, err
+		}
 	}
 	file, err := copyOf(original, openingOf(original, dates), in, c.now())
 	if err != nil {
 		return list, err
 	}
-	if file.Picture, err = c.pictureOf(original); err != nil {
+	if file.Picture, err = c.pictureOf(original, dates); err != nil {
 		return list, err
 	}
 	if err := c.useOwnAccount(&file.Spec); err != nil {
@@ -57,7 +59,28 @@ func copyShow(c *Call, in *organizer.ShowCopy) (list organizer.DateList, _ error
 	if err != nil {
 		return list, err
 	}
-	return c.showDates(p.steps)
+	return c.showDates(p.Steps)
+}
+
+// sharedDescription returns what a show's dates share, at the times of the last one. Without a record, it is that date.
+func (c *Call) sharedDescription(dates []view.Event) (*eventspec.Spec, error) {
+	last := &dates[len(dates)-1].Spec
+	record, err := eventplan.Record(c, c.Client, dates)
+	if record.Version == 0 {
+		return last, err
+	}
+	zone := record.Spec.TimeZone.Name
+	starts := onTheWall(timezone.In(last.Details.Starts.UnixMs, last.TimeZone.Name))
+	sameClock, err := parseTime(starts.Format(time.DateTime), zone)
+	if err != nil {
+		sameClock = timezone.In(last.Details.Starts.UnixMs, zone)
+	}
+	date := dateLike(last, sameClock, zone)
+	record.Spec.Details.Doors = date.Doors
+	record.Spec.Details.Starts = date.Starts
+	record.Spec.Details.Ends = date.Ends
+	record.Spec.ResolveTimes()
+	return &record.Spec, nil
 }
 
 // useOwnAccount lets a copy be paid into the organization's own account, as new events are, if it has connected one since the
@@ -76,13 +99,13 @@ func (c *Call) useOwnAccount(s *eventspec.Spec) error {
 
 // checkIsNew refuses a copy that would change an event or join a show. It accepts a repeat of the same request.
 func (c *Call) checkIsNew(p *filePlan) error {
-	existing, err := eventplan.Dates(c, c.Client, p.file.Spec.ShowKey())
+	existing, err := eventplan.Dates(c, c.Client, p.File.Spec.ShowKey())
 	isAnother := func(e view.Event) bool {
-		return !slices.ContainsFunc(p.steps, func(s eventplan.Step) bool { return s.Next.Name == e.Name })
+		return !slices.ContainsFunc(p.Steps, func(s eventplan.Step) bool { return s.Next.Name == e.Name })
 	}
 	if p.changesExisting() || slices.ContainsFunc(existing, isAnother) {
 		return &holdfast.Refusal{Op: "copy show", Outcome: holdfast.EventConflict, Field: "name",
-			Reason: "another event or show is called " + p.file.Spec.Name + ": choose another name"}
+			Reason: "another event or show is called " + p.File.Spec.Name + ": choose another name"}
 	}
 	return err
 }
@@ -105,12 +128,16 @@ func openingOf(original *eventspec.Spec, dates []view.Event) time.Time {
 	return timezone.In(openingMs, original.TimeZone.Name)
 }
 
-// saleTimes returns the times of an event's waiting room, phases, allocations and prices that are set.
+// saleTimes returns the fixed times of an event's waiting room, phases, allocations and prices.
 func saleTimes(s *eventspec.Spec) []eventspec.TimeField {
 	d := &s.Details
-	return slices.DeleteFunc(s.TimeFields(), func(t eventspec.TimeField) bool {
-		return *t.UnixMs == 0 || slices.Contains([]*int64{&d.Doors.UnixMs, &d.Starts.UnixMs, &d.Ends.UnixMs}, t.UnixMs)
-	})
+	ofDate := []*int64{&d.Doors.UnixMs, &d.Starts.UnixMs, &d.Ends.UnixMs}
+	for _, t := range s.SaleTimes() {
+		if t.Time.Relative {
+			ofDate = append(ofDate, &t.Time.UnixMs)
+		}
+	}
+	return slices.DeleteFunc(s.TimeFields(), func(t eventspec.TimeField) bool { return *t.UnixMs == 0 || slices.Contains(ofDate, t.UnixMs) })
 }
 
 // copyOf returns the file of a new show. Its sale keeps its distance from the first date.
@@ -133,16 +160,13 @@ func copyOf(original *eventspec.Spec, opening time.Time, in *organizer.ShowCopy,
 	s.PaymentRules.Promos = nil
 	moveSale(s, opening, starts[0])
 	for _, start := range starts {
-		file.Dates = append(file.Dates, dateLike(original, start))
+		file.Dates = append(file.Dates, dateLike(original, start, s.TimeZone.Name))
 	}
 	if len(starts) == 1 {
 		s.Details.Doors = file.Dates[0].Doors
 		s.Details.Starts = file.Dates[0].Starts
 		s.Details.Ends = file.Dates[0].Ends
 		s.Days = daysFrom(original, starts[0])
-		if endsWithItsLastDay(original) {
-			s.Details.Ends = s.Days[len(s.Days)-1].Ends
-		}
 		file.Dates = nil
 	}
 	file.SkipDefaults = []string{eventfile.DefaultFees} // the copy costs what the original did
@@ -192,23 +216,24 @@ func moveSale(s *eventspec.Spec, from, to time.Time) {
 	}
 }
 
-// dateLike returns a date whose doors and end are as far from its start as those of an event.
-func dateLike(s *eventspec.Spec, start time.Time) eventfile.DateSpec {
-	zone := s.TimeZone.Name
+// dateLike returns a date in a time zone, whose doors and end are as far from its start as those of an event.
+func dateLike(s *eventspec.Spec, start time.Time, zone string) eventspec.Date {
 	d := &s.Details
-	return eventfile.DateSpec{
-		Doors:  localTime(shifted(d.Doors, d.Starts, start, zone), zone),
+	return eventspec.Date{
+		Doors:  localTime(shifted(d.Doors, d.Starts, start, s.TimeZone.Name), zone),
 		Starts: localTime(start, zone),
-		Ends:   localTime(shifted(d.Ends, d.Starts, start, zone), zone),
+		Ends:   localTime(shifted(d.Ends, d.Starts, start, s.TimeZone.Name), zone),
 	}
 }
 
-// pictureOf returns the bytes of an event's picture, which a new event needs in its own shard. It may return nil.
-func (c *Call) pictureOf(s *eventspec.Spec) ([]byte, error) {
-	if s.Details.Picture == (eventspec.Picture{}) {
+// pictureOf returns the bytes of a description's image, from one of the dates that has it. It may return nil.
+func (c *Call) pictureOf(s *eventspec.Spec, dates []view.Event) ([]byte, error) {
+	picture := s.Details.Picture
+	at := slices.IndexFunc(dates, func(e view.Event) bool { return e.Spec.Details.Picture == picture })
+	if at < 0 || picture == (eventspec.Picture{}) {
 		return nil, nil
 	}
-	data, err := c.Client.Picture(c, ParseEventRef(s.Name))
+	data, err := c.Client.Picture(c, dates[at].EventRef)
 	if errors.Is(err, holdfast.NotFound) { // it was never uploaded
 		return nil, nil
 	}
@@ -239,84 +264,80 @@ func repeatDate(c *Call, in *organizer.Repetition) (list organizer.DateList, _ e
 	if err != nil {
 		return list, err
 	}
-	// The new dates are like the show's coming ones, which may have changed since this date was over.
-	file, _, err := eventplan.Export(c, c.DataClient, c.Event)
-	if err == nil {
-		file.Picture, err = c.pictureOf(&c.Event.Spec)
-	}
+	show, like, err := c.showToRepeat(existing)
 	if err != nil {
 		return list, err
 	}
-	picture := file.Picture
-	if file.Spec.Details.Picture != c.Event.Spec.Details.Picture {
-		picture = nil // a coming date has the show's picture, and the dates share their shard
-	}
-	var ownPrices map[string]int64
-	if at := slices.IndexFunc(file.Dates, func(d eventfile.DateSpec) bool { return d.Name == c.Event.Name }); at >= 0 {
-		ownPrices = file.Dates[at].PricesMinor
-	}
-	file.Dates = nil
+	listed := len(show.Dates)
 	for _, start := range starts {
 		startsThen := func(e view.Event) bool { return e.Spec.Details.Starts.UnixMs == start.UnixMilli() }
-		if !slices.ContainsFunc(existing, startsThen) {
-			date := dateLike(&c.Event.Spec, start)
-			date.Venue = c.Event.Spec.Details.Venue
-			date.PricesMinor = ownPrices
-			file.Dates = append(file.Dates, date)
+		if slices.ContainsFunc(existing, startsThen) {
+			continue
 		}
+		date := dateLike(&c.Event.Spec, start, c.Event.Spec.TimeZone.Name)
+		date.Venue = like.Venue
+		date.TimeZone = like.TimeZone
+		date.Plan = like.Plan
+		date.Prices = like.Prices
+		show.Dates = append(show.Dates, date)
 	}
-	if len(file.Dates) == 0 {
+	if len(show.Dates) == listed {
 		return organizer.DateList{Show: c.Event.Spec.ShowName(), Items: []organizer.Event{}}, nil
 	}
-	if total := len(existing) + len(file.Dates); total > eventspec.DatesMax {
+	if total := len(existing) + len(show.Dates) - listed; total > eventspec.DatesMax {
 		return list, apierror.Invalid("weeks", "the show would have %d dates, at most %d: add fewer, or copy the show; "+
 			"nothing was changed", total, eventspec.DatesMax)
 	}
-	if file, err = file.Describe().Build(); err != nil {
-		return list, err
-	}
-	p, err := c.planNewDates(file.Events(), picture)
+	file, err := new(eventfile.FileOf(show)).Describe().Build()
 	if err == nil {
-		err = c.nameShow()
-	}
-	if err == nil {
-		err = c.apply(&p, false)
+		file.Picture, err = c.pictureOf(&file.Spec, existing)
 	}
 	if err != nil {
 		return list, err
 	}
-	return c.showDates(p.steps)
+	file.SkipDefaults = eventfile.AllDefaults()
+	p, err := c.planFile(file)
+	if err != nil {
+		return list, err
+	}
+	added := p.Steps[listed:len(show.Dates)]
+	if at := slices.IndexFunc(added, func(s eventplan.Step) bool { return !s.IsNew() }); at >= 0 {
+		return list, &holdfast.Refusal{Op: "repeat date", Outcome: holdfast.EventConflict, Field: "weeks",
+			Reason: fmt.Sprintf("an event called %s exists with another start: add that date manually", added[at].Next.Name)}
+	}
+	if err := p.check(p.Version, false); err != nil {
+		return list, err
+	}
+	if err := c.apply(&p, false); err != nil {
+		return list, err
+	}
+	return c.showDates(added)
 }
 
-// nameShow makes an event that is to get further dates name its show, as they do. Only then does one file describe them all.
-func (c *Call) nameShow() error {
-	if c.Event.Spec.Details.Show != "" || c.Event.IsPast() {
-		return nil
+// showToRepeat returns the show of the call's event with its coming dates, and the overrides that a repetition of that event
+// gets. An event that has no record yet becomes one.
+func (c *Call) showToRepeat(dates []view.Event) (show eventspec.Show, like eventspec.Date, _ error) {
+	record, err := eventplan.Record(c, c.DataClient, dates)
+	if err != nil {
+		return show, like, err
 	}
-	spec := c.Event.Spec
-	spec.Details.Show = spec.Name
-	_, err := eventplan.Put(c, c.Client, spec, eventplan.IfVersion(c.Event.Version))
-	return err
-}
-
-// planNewDates plans to create events, and to leave the other dates of their show alone.
-func (c *Call) planNewDates(specs []eventspec.Spec, picture []byte) (p filePlan, _ error) {
-	for _, spec := range specs {
-		plan, err := eventplan.Make(c, c.Client, spec)
-		if err != nil {
-			return p, err
-		}
-		step := eventplan.Step{Plan: plan, File: eventfile.File{Spec: spec, Picture: picture}}
-		if err := c.checkIsOurs(&step); err != nil {
-			return p, err
-		}
-		p.steps = append(p.steps, step)
-		if p.changesExisting() {
-			return p, &holdfast.Refusal{Op: "repeat date", Outcome: holdfast.EventConflict, Field: "weeks",
-				Reason: fmt.Sprintf("an event called %s exists with another start: add that date by hand", spec.Name)}
-		}
+	show = record.Show
+	if record.Version == 0 {
+		show = eventplan.ShowOfOne(&c.Event.Spec)
 	}
-	return p, nil
+	if at := slices.IndexFunc(show.Dates, func(d eventspec.Date) bool { return d.Name == c.Event.Name }); at >= 0 {
+		like = show.Dates[at]
+	} else if own := &c.Event.Spec; own.Details.Venue != show.Spec.Details.Venue || own.TimeZone.Name != show.Spec.TimeZone.Name {
+		if !haveSameSeats(own, &show.Spec) {
+			return show, like, &holdfast.Refusal{Op: "repeat date", Outcome: holdfast.EventConflict, Field: "event",
+				Reason: "the show does not have the seating plan of this date: add a date, and pick its venue"}
+		}
+		like = eventspec.Date{Venue: own.Details.Venue, TimeZone: own.TimeZone.Name}
+	}
+	show.Dates = slices.DeleteFunc(show.Dates, func(d eventspec.Date) bool {
+		return slices.ContainsFunc(dates, func(e view.Event) bool { return e.Name == d.Name && e.IsPast() })
+	})
+	return show, like, nil
 }
 
 // weeksAfter returns the starts in the weeks after an event, at the same time on the venue's clock. It leaves out those

@@ -144,11 +144,18 @@ func (c *Call) fillDefaults(file *eventfile.File) (warnings []string, _ error) {
 	return warnings, nil
 }
 
-// describedBy returns the event that a file describes, or the latest of its show's dates that is still to come. It
-// returns nil if there is none.
+// describedBy returns the event that a file describes, or what the dates of its show share. It returns nil if there
+// is neither.
 func (c *Call) describedBy(file *eventfile.File) (*eventspec.Spec, error) {
 	if len(file.Dates) > 0 {
 		dates, err := eventplan.Dates(c, c.Client, file.Spec.ShowKey())
+		if err != nil {
+			return nil, err
+		}
+		record, err := eventplan.Record(c, c.Client, dates)
+		if record.Version != 0 || err != nil {
+			return &record.Spec, err
+		}
 		dates = slices.DeleteFunc(dates, func(e view.Event) bool { return e.IsPast() })
 		if len(dates) == 0 {
 			return nil, err

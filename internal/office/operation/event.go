@@ -3,7 +3,6 @@ package operation
 import (
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
@@ -11,6 +10,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 )
@@ -34,6 +36,7 @@ func NewEvent(e view.Event) organizer.Event {
 		EndsAt:       utc(d.Ends),
 		TimeZone:     e.Spec.TimeZone.Name,
 		Venue:        d.Venue.Name,
+		City:         d.Venue.City,
 		Event:        e.ID.String(),
 		Organization: e.Spec.Organization,
 		Name:         e.Name,
@@ -48,7 +51,7 @@ func NewEvent(e view.Event) organizer.Event {
 		Currency:     e.Spec.Currency,
 		Holds:        e.Holds,
 		Orders:       e.Orders,
-		Total:        organizer.CountsOf(e.Total),
+		Total:        organizer.CountsOf(e.Total, e.Available.Total),
 	}
 	o.Sections = []organizer.SectionCounts{}
 	o.Tiers = []organizer.TierCounts{}
@@ -69,7 +72,7 @@ func NewEvent(e view.Event) organizer.Event {
 			Name:    sec.Name,
 			Tier:    e.Spec.Tiers[sec.Tier.Index()].Name,
 			General: sec.General(),
-			Counts:  organizer.CountsOf(n),
+			Counts:  organizer.CountsOf(n, eventspec.Available{Tickets: e.AvailableIn(holdfast.SectionIndex(i))}),
 		})
 	}
 	for i, n := range e.Tiers {
@@ -84,12 +87,13 @@ func NewEvent(e view.Event) organizer.Event {
 		*list = append(*list, organizer.TierCounts{
 			Name:   t.Name,
 			Price:  holdfast.Money{AmountMinor: e.Price(holdfast.TierIndex(i), 0), Currency: e.Spec.Currency},
-			Counts: organizer.CountsOf(n),
+			Counts: organizer.CountsOf(n, e.Available.Tiers[i]),
 		})
 	}
 	for i, n := range e.Allocations {
 		name := e.Spec.AllocationName(holdfast.AllocationIndex(i))
-		o.Allocations = append(o.Allocations, organizer.AllocationCounts{Name: name, Counts: organizer.CountsOf(n)})
+		counts := organizer.CountsOf(n, eventspec.Available{Tickets: e.AvailableByAllocation[i]})
+		o.Allocations = append(o.Allocations, organizer.AllocationCounts{Name: name, Counts: counts})
 	}
 	o.Phases = phaseOutputs(&e.Spec, time.Now())
 	return o
@@ -137,7 +141,9 @@ func Impacts(p *view.Plan) (all []organizer.Impact) {
 }
 
 // NewPlan returns the JSON form of a plan.
-func NewPlan(p *view.Plan) (organizer.Plan, error) {
+func NewPlan(p *view.Plan) (organizer.Plan, error) { return newPlan(p, true) }
+
+func newPlan(p *view.Plan, withChanges bool) (organizer.Plan, error) {
 	out := organizer.Plan{
 		Name:     p.Next.Name,
 		Action:   "none",
@@ -180,45 +186,51 @@ func NewPlan(p *view.Plan) (organizer.Plan, error) {
 	out.Reallocated = seatsOf(p.Current.Layout, p.Reallocated)
 	out.Warnings = eventplan.Warnings(p)
 	out.Impacts = Impacts(p)
+	if !withChanges {
+		return out, nil
+	}
 	changes, err := eventplan.Diff(&p.Current.Spec, &p.Next)
 	out.Changes = append(out.Changes, changes...)
 	return out, err
 }
 
-// newShowPlan sums up the plans of a show's dates. A change that several dates share is listed once. A change of a price
-// or a venue names its date, unless most dates have it.
-func newShowPlan(file *eventfile.File, steps []eventplan.Step, version uint32) (organizer.Plan, error) {
-	out := organizer.Plan{Name: file.Spec.ShowName(), Action: "none", Changes: []eventplan.Difference{},
-		Capacity: file.Spec.Capacity(), Version: version}
-	var plans []organizer.Plan
-	datesWith := map[eventplan.Difference]int{}
-	existing := 0
-	for i := range steps {
-		p, err := NewPlan(&steps[i].Plan)
+// newShowPlan sums up the plans of a show's dates. Its changes are those of the show's file, so one that all dates share is
+// listed once.
+func newShowPlan(file *eventplan.FilePlan) (organizer.Plan, error) {
+	out := organizer.Plan{Name: file.File.Spec.ShowName(), Action: "none", Changes: []eventplan.Difference{}, Version: file.Version}
+	if file.Changes() {
+		out.Action = map[bool]string{true: "create", false: "change"}[file.Version == 0]
+	}
+	written, err := changesOfShow(file)
+	if err != nil {
+		return out, err
+	}
+	var added, derived []eventplan.Difference
+	for i := range file.Steps {
+		step := &file.Steps[i]
+		p, err := newPlan(&step.Plan, len(written) == 0)
 		if err != nil {
 			return out, err
 		}
-		plans = append(plans, p)
-		if steps[i].IsNew() || steps[i].Deletes() || steps[i].Untouched() {
-			continue
+		shown := &step.Next
+		if step.Deletes() {
+			shown = &step.Current.Spec
 		}
-		existing++
-		for _, change := range p.Changes {
-			datesWith[change]++
-		}
-	}
-	for i, p := range plans {
-		out.Dates = append(out.Dates, organizer.DatePlan{Name: p.Name, Action: p.Action})
+		label := eventinfo.WhenAndWhere(shown, locale.English)
+		out.Dates = append(out.Dates, organizer.DatePlan{Name: p.Name, Action: p.Action, Label: label})
 		date := "dates[" + p.Name + "]"
-		if steps[i].Untouched() && steps[i].Next.Status == eventspec.StatusCancelled {
+		if step.Untouched && step.Next.Status == eventspec.StatusCancelled {
 			out.Warnings = append(out.Warnings,
 				"the date "+p.Name+" stays cancelled: if it takes place after all, list it under a new name")
 		}
 		switch {
 		case p.Action == "create":
-			p.Changes = []eventplan.Difference{{Field: date, After: "new"}}
+			added = append(added, eventplan.Difference{Field: date, After: "new"})
+			if advice := eventcheck.SaleTimes(shown); advice != "" && file.Version != 0 {
+				out.Warnings = append(out.Warnings, label+": "+advice)
+			}
 		case p.Action == "delete":
-			p.Changes = []eventplan.Difference{{Field: date, After: "deleted"}}
+			added = append(added, eventplan.Difference{Field: date, After: "deleted"})
 		case p.Action == "refuse" && out.Action != "refuse":
 			out.Action = p.Action
 			out.Field = p.Field
@@ -226,24 +238,35 @@ func newShowPlan(file *eventfile.File, steps []eventplan.Step, version uint32) (
 			out.Seats = p.Seats
 			out.RefusalCode = p.RefusalCode
 		}
-		if p.Action != "none" && out.Action == "none" {
-			out.Action = map[bool]string{true: "create", false: "change"}[version == 0]
-		}
-		for j, change := range p.Changes {
-			canDiffer := strings.HasPrefix(change.Field, "tiers[") || strings.HasPrefix(change.Field, "venue.")
-			if canDiffer && 2*datesWith[change] <= existing || slices.Contains([]string{"doors", "starts", "ends"}, change.Field) {
-				p.Changes[j].Field = date + "." + change.Field
-			}
-		}
-		out.Changes = appendNew(out.Changes, p.Changes)
+		derived = appendNew(derived, p.Changes)
 		out.Impacts = appendNew(out.Impacts, p.Impacts)
 		out.Warnings = appendNew(out.Warnings, p.Warnings)
 		out.Reallocated = appendNew(out.Reallocated, p.Reallocated)
-		out.Orders = out.Orders + p.Orders
-		out.Holds = out.Holds + p.Holds
-		out.Waiting = out.Waiting + p.Waiting
+		out.Capacity = max(out.Capacity, p.Capacity)
+		out.Orders += p.Orders
+		out.Holds += p.Holds
+		out.Waiting += p.Waiting
 	}
+	out.Changes = append(out.Changes, slices.Concat(written, derived, added)...)
 	return out, nil
+}
+
+// changesOfShow compares the shared description, and the dates that are in both files.
+func changesOfShow(p *eventplan.FilePlan) ([]eventplan.Difference, error) {
+	if len(p.Before.Dates) == 0 {
+		return nil, nil
+	}
+	inBoth := func(f, other *eventfile.File) *eventfile.File {
+		show := f.Show()
+		both := eventfile.FileOf(show.Only(slices.DeleteFunc(show.Dates, func(d eventspec.Date) bool {
+			return !slices.ContainsFunc(other.Dates, func(o eventspec.Date) bool { return o.Name == d.Name })
+		})))
+		both.Spec.Details.Doors = eventspec.LocalTime{}
+		both.Spec.Details.Starts = eventspec.LocalTime{}
+		both.Spec.Details.Ends = eventspec.LocalTime{}
+		return &both
+	}
+	return eventplan.DiffFiles(inBoth(&p.Before, &p.File), inBoth(&p.File, &p.Before))
 }
 
 // appendNew appends the items that the list does not have yet.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"io"
 	"net/http"
 	"slices"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/input/photo"
@@ -26,8 +26,8 @@ import (
 func init() {
 	handle(organizer.PlanEvent, func(c *Call, in *organizer.EventFile) (organizer.Plan, error) {
 		p, err := c.plan(in)
-		if err == nil && p.steps[0].Current.Spec.Parts() > quickPartsMax { // a short file can replace a large hall
-			err = c.takeTurn(budget.File, showBytes(&p.steps[0].Current)+eventfile.DescribeBytes(&p.file.Spec))
+		if err == nil && p.Steps[0].Current.Spec.Parts() > quickPartsMax { // a short file can replace a large hall
+			err = c.takeTurn(budget.File, showBytes(&p.Steps[0].Current)+eventfile.DescribeBytes(&p.File.Spec))
 		}
 		if err != nil {
 			return organizer.Plan{}, err
@@ -69,7 +69,7 @@ func init() {
 		p := filePlan{}
 		described.Picture = &eventfile.Picture{File: "data"}
 		if file, err = described.BuildIn(fstest.MapFS{"data": {Data: in.Data}}); err == nil {
-			p.steps, p.version, err = eventplan.Steps(c, c.Client, file)
+			p.FilePlan, err = eventplan.PlanFile(c, c.Client, file)
 		}
 		if err == nil {
 			err = p.check(version, false)
@@ -83,17 +83,15 @@ func init() {
 
 // filePlan is what an event file would change.
 type filePlan struct {
-	file     eventfile.File
-	steps    []eventplan.Step
-	version  uint32   // of the event or the show as it is now
+	eventplan.FilePlan
 	warnings []string // about the file as a whole
 }
 
 func (p *filePlan) show() (out organizer.Plan, err error) {
-	if len(p.file.Dates) > 0 {
-		out, err = newShowPlan(&p.file, p.steps, p.version)
+	if len(p.File.Dates) > 0 {
+		out, err = newShowPlan(&p.FilePlan)
 	} else {
-		out, err = NewPlan(&p.steps[0].Plan)
+		out, err = NewPlan(&p.Steps[0].Plan)
 	}
 	out.Warnings = append(out.Warnings, p.warnings...)
 	return out, err
@@ -101,85 +99,46 @@ func (p *filePlan) show() (out organizer.Plan, err error) {
 
 // changesExisting reports whether the plan does more than create events.
 func (p *filePlan) changesExisting() bool {
-	return slices.ContainsFunc(p.steps, func(s eventplan.Step) bool { return !s.IsNew() && s.Changes() })
+	changesShow := len(p.Before.Dates) > 0 && !eventspec.SameShared(p.Before.Spec, p.File.Spec.AsDraft())
+	return changesShow || slices.ContainsFunc(p.Steps, func(s eventplan.Step) bool { return !s.IsNew() && s.Changes() })
 }
 
 // check refuses a file before any of its steps is applied.
 func (p *filePlan) check(version uint32, confirm bool) error {
-	for _, step := range p.steps {
+	for _, step := range p.Steps {
 		if err := eventplan.Refusal(&step.Plan); err != nil {
 			return err
 		}
-		switch {
-		case step.Changes() && version != p.version:
-			return &holdfast.Refusal{Op: "apply event", Outcome: holdfast.EventChanged, Version: p.version}
-		case len(step.Impacts) > 0 && !confirm && len(p.steps) > 1: // for one event, the shard says it
-			return &holdfast.Refusal{
-				Op:      "apply event",
-				Outcome: holdfast.ConfirmationRequired,
-				Field:   step.Impacts[0].Field,
-				Reason:  "this change needs a confirmation, because people have tickets: " + step.Impacts[0].Text,
-			}
+	}
+	if version != p.Version && p.Changes() {
+		return &holdfast.Refusal{Op: "apply event", Outcome: holdfast.EventChanged, Version: p.Version}
+	}
+	for _, step := range p.Steps {
+		if len(step.Impacts) > 0 && !confirm {
+			return &holdfast.Refusal{Op: "apply event", Outcome: holdfast.ConfirmationRequired, Field: step.Impacts[0].Field,
+				Reason: "this change needs a confirmation" + becauseOfTickets(&step) + ": " + step.Impacts[0].Text}
 		}
 	}
 	return nil
+}
+
+func becauseOfTickets(step *eventplan.Step) string {
+	if step.Current.Orders == 0 {
+		return ""
+	}
+	return ", because people have tickets"
 }
 
 // apply carries out a plan. If the call has no event, or its date is deleted, it gets the file's first date.
 func (c *Call) apply(p *filePlan, confirm bool) error {
-	partly := func(err error) error {
-		return &holdfast.Error{Kind: holdfast.Unknown, Op: "apply event", Err: err,
-			Message: "only a part of the file is applied: plan and apply it again"}
-	}
-	together, err := eventplan.UpdateTogether(c, c.Client, p.steps, confirmed(confirm)...)
-	changed := together
-	if err != nil && changed {
-		return partly(err)
-	} else if err != nil {
+	first, err := p.Apply(c, c.Client, confirmed(confirm)...)
+	if err != nil {
 		return err
 	}
-	first := p.steps[0].Current.EventRef
-	var drafts []holdfast.EventRef // those that this call has created
-	for i, step := range p.steps {
-		isUpdated := together && !step.IsNew() && !step.Deletes() && step.File.Picture == nil
-		if step.Untouched() || isUpdated {
-			continue
-		}
-		applied, err := step.Apply(c, c.Client, append(confirmed(confirm), eventplan.IfVersion(step.Current.Version))...)
-		if err != nil && (changed || !c.takeBack(drafts, err)) {
-			return partly(err)
-		} else if err != nil {
-			return err
-		}
-		if step.IsNew() {
-			drafts = append(drafts, applied.EventRef)
-		} else {
-			changed = changed || step.Changes()
-		}
-		if i == 0 {
-			first = applied.EventRef
-		}
-		if step.Deletes() && c.Event != nil && c.Event.ID == applied.ID {
-			c.Event = nil
-		}
-	}
-	if c.Event == nil {
+	if c.Event == nil || slices.ContainsFunc(p.Steps, func(s eventplan.Step) bool { return s.Deletes() && s.Current.ID == c.Event.ID }) {
 		c.Event = &view.Event{EventRef: first}
 	}
 	return nil
-}
-
-// takeBack deletes new drafts after the next step was refused, as at a quota, and reports whether none is left. After an
-// error that a retry may overcome, they stay for that retry.
-func (c *Call) takeBack(drafts []holdfast.EventRef, cause error) bool {
-	_, isRefusal := errors.AsType[*holdfast.Refusal](cause)
-	isFinal := isRefusal || errors.Is(cause, holdfast.Denied) || errors.Is(cause, holdfast.Invalid)
-	for _, draft := range drafts {
-		if !isFinal || eventplan.Delete(c, c.Client, draft) != nil {
-			return false
-		}
-	}
-	return true
 }
 
 // plan reads an event file, and asks the cluster what it would change. The file need not name the caller's organization.
@@ -205,35 +164,36 @@ func (c *Call) plan(in *organizer.EventFile) (p filePlan, err error) {
 			text, _ = json.Marshal(spec) // cannot fail: it came from JSON
 		}
 	}
-	file, err := eventfile.ParseIn(folder, "event", text)
+	var failure error
+	file, err := eventfile.Sources{Folder: folder, Venues: c.savedVenues(&failure)}.Parse("event", text)
 	if err != nil {
-		return p, err
+		return p, cmp.Or(failure, err)
 	}
 	return c.planFile(file)
 }
 
 // planFile is plan for a file that has been read. It adds the organization's defaults.
 func (c *Call) planFile(file eventfile.File) (p filePlan, err error) {
-	p.file = file
-	spec := &p.file.Spec
+	spec := &file.Spec
 	spec.Organization = cmp.Or(spec.Organization, c.User.Organization)
 	switch {
 	case !c.isAbout(spec.Organization):
 		return p, apierror.Invalid("organization", "it must be %s; nothing was changed", c.User.Organization)
-	case c.Event != nil && len(p.file.Dates) > 0 && spec.ShowKey() != c.Event.Spec.ShowKey():
+	case c.Event != nil && len(file.Dates) > 0 && spec.ShowKey() != c.Event.Spec.ShowKey():
 		return p, apierror.Invalid("name", "it must stay %s; nothing was changed", c.Event.Spec.ShowName())
-	case c.Event != nil && len(p.file.Dates) == 0 && spec.Name != c.Event.Name:
+	case c.Event != nil && len(file.Dates) == 0 && spec.Name != c.Event.Name:
 		return p, apierror.Invalid("name", "it must stay %s; nothing was changed", c.Event.Name)
 	}
-	if p.warnings, err = c.fillDefaults(&p.file); err != nil {
+	if p.warnings, err = c.fillDefaults(&file); err != nil {
 		return p, err
 	}
-	p.steps, p.version, err = eventplan.Steps(c, c.Client, p.file)
-	for i := 0; err == nil && i < len(p.steps); i++ {
-		if err = c.checkIsOurs(&p.steps[i]); err == nil {
-			err = c.checkAccountIsConfirmed(&p.steps[i])
+	p.FilePlan, err = eventplan.PlanFile(c, c.Client, file)
+	for i := 0; err == nil && i < len(p.Steps); i++ {
+		if err = c.checkIsOurs(&p.Steps[i]); err == nil {
+			err = c.checkAccountIsConfirmed(&p.Steps[i])
 		}
 	}
+	askBeforeReplacingCopies(&p.FilePlan)
 	return p, err
 }
 

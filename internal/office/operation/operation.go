@@ -172,7 +172,7 @@ func (a *caller) Do(ctx context.Context, row *organizer.Row, in, out any) error 
 				err = showErr
 			}
 		}
-		c.namesShow = len(e.Dates) > 0 && strings.EqualFold(name, e.Spec.ShowName())
+		c.namesShow = (len(e.Dates) > 0 || e.Spec.Details.Show != "") && strings.EqualFold(name, e.Spec.ShowName())
 		if errors.Is(err, holdfast.NotFound) && !a.operator {
 			return a.noSuchEvent(ctx, row, name)
 		} else if err != nil {

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -22,6 +23,9 @@ func init() {
 	})
 	handle(pagedata.Dates, func(c *Call, _ *organizer.EventRef) ([]view.Event, error) {
 		return c.DataClient.Dates(c, c.Event)
+	})
+	handleOrganization(pagedata.SavedPlan, func(c *Call, in *organizer.SeatingPlanRef) (*eventfile.Plan, error) {
+		return c.savedPlan(in.Venue, in.Plan)
 	})
 	handle(pagedata.Events, readEvents)
 	handle(pagedata.Sales, func(c *Call, _ *organizer.EventRef) (view.Sales, error) {

@@ -30,6 +30,7 @@ func TestEveryListHasPagesOrFitsOnOne(t *testing.T) {
 		reflect.TypeFor[organizer.InvitationList]():     organization.InvitationsMax,
 		reflect.TypeFor[organizer.PaymentAccountList](): 2 * holdfast.PaymentAccountsMax, // its own, and granted ones
 		reflect.TypeFor[organizer.RehearsalList]():      organization.RehearsalsKept,
+		reflect.TypeFor[organizer.VenueList]():          organization.VenuesMax,
 		reflect.TypeFor[organizer.WebhookList]():        organization.WebhooksMax,
 	}
 	// These have items, but add something up or describe a change.

@@ -3,6 +3,7 @@ package operation
 // This file reads the new date of a postponed event.
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -11,7 +12,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
@@ -62,8 +66,11 @@ func parseNewDate(n organizer.Postponement, spec *eventspec.Spec, now time.Time)
 	starts := timezone.In(to.Starts.UnixMilli(), zone)
 	to.Doors = shifted(old.Doors, old.Starts, starts, zone)
 	to.Ends = shifted(old.Ends, old.Starts, starts, zone)
-	if endsWithItsLastDay(spec) {
-		days := daysFrom(spec, to.Starts)
+	if days := daysFrom(spec, to.Starts); len(days) > 0 {
+		if n.Ends != "" {
+			return to, invalidOrder("ends", "a festival ends with its last day: change that day's hours afterwards")
+		}
+		to.Starts = timezone.In(days[0].Starts.UnixMs, zone)
 		to.Ends = timezone.In(days[len(days)-1].Ends.UnixMs, zone)
 	}
 	if n.RefundUntil == organizer.NoReturns {
@@ -86,7 +93,7 @@ func parseNewDate(n organizer.Postponement, spec *eventspec.Spec, now time.Time)
 }
 
 // daysFrom returns a festival's days, moved by as many calendar days as its start. They keep their hours on the venue's
-// clock, but a first day that starts with the event still does.
+// clock, but the first day starts at the new time, unless it has ended by then.
 func daysFrom(s *eventspec.Spec, starts time.Time) []eventspec.Day {
 	zone := s.TimeZone.Name
 	shift := daysBetween(timezone.In(s.Details.Starts.UnixMs, zone), timezone.In(starts.UnixMilli(), zone))
@@ -100,7 +107,7 @@ func daysFrom(s *eventspec.Spec, starts time.Time) []eventspec.Day {
 	for i, day := range s.Days {
 		days[i].Starts = move(day.Starts)
 		days[i].Ends = move(day.Ends)
-		if day.Starts.UnixMs == s.Details.Starts.UnixMs && starts.UnixMilli() < days[i].Ends.UnixMs {
+		if i == 0 && starts.UnixMilli() < days[i].Ends.UnixMs {
 			days[i].Starts = localTime(starts, zone)
 		}
 	}
@@ -111,10 +118,6 @@ func daysFrom(s *eventspec.Spec, starts time.Time) []eventspec.Day {
 func daysBetween(from, to time.Time) int {
 	const day = 24 * time.Hour
 	return int(onTheWall(to).Truncate(day).Sub(onTheWall(from).Truncate(day)) / day)
-}
-
-func endsWithItsLastDay(s *eventspec.Spec) bool {
-	return len(s.Days) > 0 && s.Days[len(s.Days)-1].Ends.UnixMs == s.Details.Ends.UnixMs
 }
 
 // parseTime reads a time of the venue. If the text has an offset, the result is in no named zone, and so stays that
@@ -166,4 +169,25 @@ func describeDate(to newDate, zone string) string {
 		}
 	}
 	return "New date: " + strings.Join(parts, ", ") + "."
+}
+
+// saleAfterPostponement returns a sentence about each time of the sale that moves with the date, and a warning if the fixed
+// ones no longer fit it.
+func saleAfterPostponement(old eventspec.Spec, to *command.PostponeEvent, now time.Time) (text string) {
+	next := old
+	next.Details.Starts = to.Starts
+	next.Details.Ends = to.Ends
+	next.Days = to.ApplyTo(old.Days)
+	next.ResolveTimes()
+	next.KeepPastTimes(&old, now.UnixMilli(), -1)
+	before := old.SaleTimes()
+	for i, t := range next.SaleTimes() {
+		if t.Time.UnixMs != before[i].Time.UnixMs {
+			text += fmt.Sprintf(" %s on %s.", eventcheck.Happens(t), eventinfo.Date(t.Time.UnixMs, &next, locale.English))
+		}
+	}
+	if advice := eventcheck.SaleTimes(&next); advice != "" {
+		text += " Warning: " + advice + "."
+	}
+	return text
 }

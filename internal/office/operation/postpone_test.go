@@ -2,9 +2,12 @@ package operation
 
 import (
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -83,4 +86,63 @@ func TestAPostponedFestivalEndsWithItsLastDay(t *testing.T) {
 	if ends := to.Ends.Format("2006-01-02 15:04"); ends != "2027-07-03 04:00" {
 		t.Errorf("it ends at %s", ends)
 	}
+}
+
+// A date on 20 May is postponed by ten days, on different days of its sale.
+func TestRelativeTimesMoveWithTheDateUnlessTheyHavePassed(t *testing.T) {
+	file := strings.NewReplacer(`"50.00"}`, `"50.00", steps: [{name: Early, price: 40, until: 12d before start}]}`,
+		"{name: press,", "{name: press, release: 5d before start,").Replace(runFile) + `starts: 2091-05-20 20:00
+phases:
+  - {name: Presale, opens: 18d before start, closes: 16d before start}
+  - {name: Sale, opens: 14d before start, closes: 2d before start}`
+	for today, want := range map[int]string{ // the days of the phases' times, the release, and the early price's end
+		1: "[12 14 16 28 25 18]", 3: "[2 14 16 28 25 18]", 5: "[2 4 16 28 25 18]", 7: "[2 4 6 28 25 18]",
+		9: "[2 4 6 28 25 8]", 19: "[2 4 6 28 15 8]",
+	} {
+		s := newShop(t)
+		run := organizer.EventAction{Event: "run"}
+		do(s, organizer.CreateEvent, organizer.EventFile{File: file})
+		do(s, organizer.PublishEvent, run)
+		s.cluster.SetWall(time.Date(2091, time.May, today, 12, 0, 0, 0, time.UTC))
+		do(s, organizer.PostponeEvent, organizer.Postponement{EventAction: run, Starts: "2091-05-30 20:00"})
+		s.edit("run", func(e *eventfile.Event) { e.Title = "Later" })
+		var days []int
+		for _, at := range new(s.spec("run")).SaleTimes() {
+			if at.Time.IsSet() {
+				days = append(days, time.UnixMilli(at.Time.UnixMs).UTC().Day())
+			}
+		}
+		s.equal(fmt.Sprint("the times on day ", today), days, want)
+		s.equal(fmt.Sprint("on sale on day ", today), s.event("run").Sale == "open", fmt.Sprint(today == 3 || today >= 7))
+		s.mustNotChange(s.exported("run"))
+	}
+}
+
+func TestAPostponementWarnsOfAFixedClose(t *testing.T) {
+	s := newShop(t)
+	run := organizer.EventAction{Event: "run"}
+	do(s, organizer.CreateEvent, organizer.EventFile{File: runFile +
+		"starts: 2091-03-14 20:00\nphases: [{name: Sale, opens: 2090-01-01 10:00, closes: 2091-03-14 19:00}]"})
+	do(s, organizer.PublishEvent, run)
+	warns := func(answer any) bool { return strings.Contains(fmt.Sprint(answer), "the sale ends") }
+	s.equal("the checks before", warns(do(s, organizer.CheckEvent, organizer.EventRef{Event: "run"})), "false")
+	september := organizer.Postponement{EventAction: run, Starts: "2091-09-14 20:00"}
+	s.equal("the review", warns(do(s, organizer.PreviewPostponement, september)), "true")
+	do(s, organizer.PostponeEvent, september)
+	s.equal("the checks", warns(do(s, organizer.CheckEvent, organizer.EventRef{Event: "run"})), "true")
+}
+
+func TestNoNewDateLeavesAFileThatCannotBeApplied(t *testing.T) {
+	s := newShop(t)
+	file := func(presale, sale string) organizer.EventFile {
+		return organizer.EventFile{File: runFile +
+			"starts: 2091-05-30 20:00\nphases: [{name: Presale, opens: " + presale + "}, {name: Sale, opens: " + sale + "}]"}
+	}
+	s.refuses(s.owner, stepOf(organizer.CreateEvent, file("25d before start", "2091-05-10 10:00")), holdfast.Invalid, "relative too")
+	run := organizer.EventAction{Event: "run"}
+	do(s, organizer.CreateEvent, file("2091-05-05 10:00", "20d before start"))
+	do(s, organizer.PublishEvent, run)
+	s.cluster.SetWall(time.Date(2091, time.May, 12, 12, 0, 0, 0, time.UTC))
+	earlier := organizer.Postponement{EventAction: run, Starts: "2091-05-20 20:00"}
+	s.refuses(s.owner, stepOf(organizer.PostponeEvent, earlier), holdfast.Invalid, "phases must be in order")
 }

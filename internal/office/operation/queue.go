@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
@@ -60,7 +61,7 @@ func NewQueue(queue *holdfast.Queue) organizer.Queue {
 		Rate:         queue.Rate,
 		Message:      queue.Message,
 		Waitlisted:   queue.Waitlisted,
-		Units:        organizer.CountsOf(queue.Units),
+		Units:        organizer.CountsOf(queue.Units, eventspec.Available{Tickets: queue.Units.Free}),
 		OpenedMs:     holdfast.WallMs(queue.OpenedAt),
 		FrozenMs:     holdfast.WallMs(queue.FrozenAt),
 		DrawnMs:      holdfast.WallMs(queue.DrawnAt),

@@ -33,6 +33,8 @@ var (
 	Basket = define[BasketRequest, holdfast.Hold]("basket", organizer.SeatManagers)
 	// File reads the file of an event, or of its show, as organizer.ExportEvent would write it.
 	File = define[organizer.EventRef, VersionedFile]("file", organizer.Owners)
+	// SavedPlan reads a seating plan of a saved venue. It takes no turn of the budget, so it can be called during one.
+	SavedPlan = define[organizer.SeatingPlanRef, *eventfile.Plan]("savedPlan", organizer.Owners)
 	// NameTaken reports whether a new event cannot have a name.
 	NameTaken = define[NameRequest, bool]("nameTaken", organizer.Owners)
 )

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
@@ -220,10 +221,8 @@ func auditSeats(e evidence) Audit {
 	r.Paying = states[holdfast.Paying]
 	r.Sold = states[holdfast.Sold]
 	r.Blocked = states[holdfast.Blocked]
-	if len(e.event.Stock) > 0 { // free places for which the days have no room are none
+	if len(e.event.Stock) > 0 {
 		r.checkDays(e)
-		r.Capacity -= r.Free - e.event.Total.Free
-		r.Free = e.event.Total.Free
 	}
 	r.checkOwners(e)
 	r.checkSections(e)
@@ -491,7 +490,7 @@ func (r *Audit) checkSections(e evidence) {
 			units += int(row.Seats)
 		}
 		r.Oversold += max(n-units, 0)
-		if c := organizer.CountsOf(e.event.Sections[i]); c.Sold != n || c.Capacity != units && len(e.event.Stock) == 0 {
+		if c := e.event.Sections[i]; c.Sold != n || c.Capacity() != units {
 			wrong++
 		}
 	}
@@ -517,7 +516,7 @@ func (r *Audit) checkSeatMap(e evidence) {
 	r.Check("the seat map matches the orders", differ == 0 && r.Sold == sold,
 		"%d seats sold on the map, %d in orders, %d differ", r.Sold, sold, differ)
 	sum := r.Free + r.Held + r.Paying + r.Sold + r.Blocked
-	total := organizer.CountsOf(e.event.Total)
+	total := organizer.CountsOf(e.event.Total, eventspec.Available{})
 	addsUp := sum == r.Capacity &&
 		total == organizer.Counts{
 			Capacity: r.Capacity,

@@ -226,6 +226,7 @@ func ReadTotals(ctx context.Context, c *client.Client, dates []view.Event, opts 
 		var date view.Event
 		date, err = c.Event(ctx, dates[i].EventRef, opts...)
 		e.Total.Free += date.Total.Free
+		e.Available.Total.Tickets += date.Available.Total.Tickets
 		e.Total.Held += date.Total.Held
 		e.Total.Paying += date.Total.Paying
 		e.Total.Sold += date.Total.Sold

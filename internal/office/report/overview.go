@@ -22,13 +22,14 @@ func NewOverview(s *view.Sales) *organizer.Overview {
 		Status:   statusAt(e, s.AtMs),
 		Currency: e.Spec.Currency,
 		Orders:   e.Orders,
-		Free:     e.Total.Free,
+		Free:     e.Available.Total.Tickets,
 		Blocked:  e.Total.Blocked,
 		Figures:  s.Figures,
 		Alerts:   alerts(s),
 	}
-	for _, counts := range e.Sections {
-		o.Sections = append(o.Sections, organizer.CountsOf(counts))
+	for i, counts := range e.Sections {
+		available := eventspec.Available{Tickets: e.AvailableIn(holdfast.SectionIndex(i))}
+		o.Sections = append(o.Sections, organizer.CountsOf(counts, available))
 	}
 	addBreakdowns(o, s)
 	addDays(o, e)
@@ -64,7 +65,7 @@ func statusAt(e *view.Event, nowMs int64) string {
 		return "sale closed"
 	case e.Sale == holdfast.SalePaused, e.Sale == holdfast.SaleOpen && e.Suspended:
 		return Paused
-	case e.Total.Sold > 0 && e.Total.Free+e.Total.Held+e.Total.Paying == 0:
+	case e.Total.Sold > 0 && e.Available.Total.Tickets+e.Total.Held+e.Total.Paying == 0:
 		return SoldOut
 	case e.Sale == holdfast.SaleOpen && e.AccountDisconnected:
 		return NoAccount
@@ -87,7 +88,7 @@ func RefreshInterval(orders int) time.Duration {
 func addBreakdowns(o *organizer.Overview, s *view.Sales) {
 	var tiers, extras, types, phases []organizer.BreakdownRow
 	for i, g := range s.Tiers {
-		row := (organizer.BreakdownRow{Group: g, Free: s.Event.Tiers[i].Free})
+		row := (organizer.BreakdownRow{Group: g, Free: s.Event.Available.Tiers[i].Tickets})
 		switch {
 		case s.Event.Tiers[i] == holdfast.Counts{} && g.RevenueMinor == 0 && g.NetSold() == 0: // skip tiers without seats
 		case s.Event.Spec.Tiers[i].Extra:
@@ -124,10 +125,10 @@ func freeInPhase(s *view.Sales, phase int) (free int) {
 		return 0
 	}
 	soldAs := spec.AllocationsAt(max(s.AtMs, spec.Phases[phase].Opens.UnixMs))
-	for i, n := range s.Event.Allocations {
+	for i, available := range s.Event.AvailableByAllocation {
 		offered := soldAs == nil && i == 0 || soldAs != nil && soldAs[i] == holdfast.Public
 		if offered || i > 0 && i == int(spec.Accessible.Allocation) {
-			free += n.Free
+			free += available
 		}
 	}
 	return free
@@ -227,7 +228,7 @@ func addDays(o *organizer.Overview, e *view.Event) {
 			if !tier.Extra && tier.DaysOf(len(e.Spec.Days)).Has(i) {
 				row.Sold += counts.Sold
 				row.Held += counts.Held + counts.Paying
-				row.Free += counts.Free
+				row.Free += e.Available.Tiers[t].Tickets
 			}
 		}
 		if day.Capacity > 0 {

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/testkit/commandtest"
@@ -175,6 +176,9 @@ func plain(c command.Command) (values []any) {
 
 // walk calls visit for v, and for all fields and list elements in it.
 func walk(v reflect.Value, visit func(reflect.Value)) {
+	if v.Type() == reflect.TypeFor[eventspec.Spec]() { // which has tests of its own
+		return
+	}
 	visit(v)
 	switch v.Kind() {
 	case reflect.Struct:

@@ -23,6 +23,27 @@ func (c *AssignEvent) Validate() error {
 	return c.Spec.Validate()
 }
 
+// AssignDates is AssignEvent for new dates of one show: all get their names, or none does. It is safe to repeat.
+type AssignDates struct {
+	Header `cbor:"-"`
+	Show   eventspec.Show `cbor:"1,keyasint"`
+}
+
+func (c *AssignDates) Validate() error {
+	if len(c.Show.Dates) == 0 || c.Show.Spec.Status == eventspec.StatusDeleted {
+		return malformed("dates", "there is no date to create")
+	}
+	return c.Show.Validate()
+}
+
+// ForEachDate returns the AssignEvent that a valid command means for each of its dates. They share memory with c.
+func (c *AssignDates) ForEachDate() (all []*AssignEvent) {
+	for i := range c.Show.Dates {
+		all = append(all, &AssignEvent{Spec: new(c.Show.Event(&c.Show.Dates[i])).AsNew()})
+	}
+	return all
+}
+
 // FinishEvents tells the directory that events have finished in their shards: see holdfast.EventSummary.Finished. The
 // directory then keeps only their names and shards, and counts them against no limit.
 type FinishEvents struct {
@@ -102,12 +123,19 @@ func (c *EndSession) Validate() error {
 	return validText("mail", c.Session.Mail, 1, AuthorBytesMax)
 }
 
-func validOrganization(name string) error {
-	if err := validText("organization", name, 1, holdfast.NameBytesMax); err != nil {
+func validSlug(field, slug string) error {
+	if err := validText(field, slug, 1, holdfast.NameBytesMax); err != nil {
 		return err
 	}
-	if strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-") != "" {
-		return malformed("organization", "%q: lower-case letters, digits and dashes only", name)
+	if strings.Trim(slug, "abcdefghijklmnopqrstuvwxyz0123456789-") != "" {
+		return malformed(field, "%q: lower-case letters, digits and dashes only", slug)
+	}
+	return nil
+}
+
+func validOrganization(name string) error {
+	if err := validSlug("organization", name); err != nil {
+		return err
 	}
 	if name == eventspec.RehearsalOrganization {
 		return malformed("organization", "%q is reserved", name)

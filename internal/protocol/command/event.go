@@ -20,57 +20,59 @@ type PutEvent struct {
 	Spec            eventspec.Spec `cbor:"2,keyasint"` // as the organizer wrote it
 	// Confirm allows changes that affect people who have tickets.
 	Confirm bool `cbor:"3,keyasint,omitzero" audit:"-"`
-	// Dates are other dates of the event's show that change with it, all or none. They and the event must exist.
-	Dates []DateUpdate `cbor:"4,keyasint,omitempty" audit:"-"`
 }
 
-// DateUpdate is the part of a PutEvent for one other date.
-type DateUpdate struct {
+func (c *PutEvent) Validate() error { return c.Spec.Validate() }
+
+// PutShow stores the record of a show, and gives each listed date the description that follows from it: all or none.
+// Header.Event is any date of the show. All dates must exist: see AssignDates. Dates that are not listed stay as they are,
+// so a large show takes several commands: see eventspec.Show.Split.
+type PutShow struct {
+	Header `cbor:"-"`
+	// ExpectedVersion is that of the stored record, or 0 if there is none. Result.Version is the record's afterwards.
+	ExpectedVersion uint32         `cbor:"1,keyasint,omitzero" audit:"-"`
+	Show            eventspec.Show `cbor:"2,keyasint" audit:"-"` // the audit log gets a PutEvent for each date that changes
+	// Events has the event of each of Show.Dates, in their order.
+	Events []DateEvent `cbor:"3,keyasint,omitempty" audit:"-"`
+	// Confirm allows changes that affect people who have tickets.
+	Confirm bool `cbor:"4,keyasint,omitzero" audit:"-"`
+}
+
+// DateEvent names the event of a date, with the version of its spec that the sender has seen.
+type DateEvent struct {
 	Event           holdfast.EventID `cbor:"1,keyasint,omitzero"`
 	ExpectedVersion uint32           `cbor:"2,keyasint,omitzero"`
-	Date            eventspec.Date   `cbor:"3,keyasint"`
 }
 
-// The dates of one PutEvent may together be as large as one event, so that it takes a shard no longer.
-const (
-	PutUnitsMax = holdfast.UnitsPerEventMax
-	PutPartsMax = eventspec.RowsMax
-	PutBytesMax = 8 * holdfast.SpecBytesMax
-)
+// ShowBytesMax is how large the encoded eventspec.Show of a command can be.
+const ShowBytesMax = holdfast.SpecBytesMax - eventspec.DatesMax*16
 
-// DatesPerPut returns how many dates with this description one PutEvent may have, its own included.
-func DatesPerPut(s *eventspec.Spec) int {
-	return max(1, min(eventspec.DatesMax, PutUnitsMax/max(s.Units(), 1), PutPartsMax/max(s.Parts(), 1),
-		PutBytesMax/len(s.Append(nil))))
-}
-
-// ForEachDate returns a command without Dates for each event that c changes. They share memory with c.
-func (c *PutEvent) ForEachDate() []*PutEvent {
-	all := []*PutEvent{{Header: c.Header, ExpectedVersion: c.ExpectedVersion, Spec: c.Spec, Confirm: c.Confirm}}
-	for _, d := range c.Dates {
-		put := &PutEvent{Header: c.Header, ExpectedVersion: d.ExpectedVersion, Spec: c.Spec.OnDate(&d.Date), Confirm: c.Confirm}
-		put.Event = d.Event
+// ForEachDate returns the PutEvent that a valid command means for each of its dates. They share memory with c.
+func (c *PutShow) ForEachDate() (all []*PutEvent) {
+	for i, date := range c.Events {
+		put := &PutEvent{Header: Header{ID: c.ID, Event: date.Event}, ExpectedVersion: date.ExpectedVersion,
+			Spec: c.Show.Event(&c.Show.Dates[i]), Confirm: c.Confirm}
 		all = append(all, put)
 	}
 	return all
 }
 
-func (c *PutEvent) Validate() error {
-	if len(c.Dates) > 0 && len(c.Dates) >= DatesPerPut(&c.Spec) {
-		return malformed("dates", "one command cannot change %d dates of this size", 1+len(c.Dates))
+func (c *PutShow) Validate() error {
+	if len(c.Events) != len(c.Show.Dates) {
+		return malformed("dates", "%d events for %d dates", len(c.Events), len(c.Show.Dates))
 	}
 	seen := map[holdfast.EventID]bool{}
-	for _, put := range c.ForEachDate() {
-		if seen[put.Event] {
-			return malformed("dates", "%s stands twice", put.Event)
+	for _, date := range c.Events {
+		if seen[date.Event] {
+			return malformed("dates", "%s stands twice", date.Event)
 		}
-		seen[put.Event] = true
-		if err := put.Spec.Validate(); err != nil {
-			return err
-		}
+		seen[date.Event] = true
 	}
-	return nil
+	return c.Show.Validate()
 }
+
+// AuditValues names the show.
+func (c *PutShow) AuditValues() map[string]any { return map[string]any{"show": c.Show.Spec.ShowName()} }
 
 // PublishEvent shows a draft to visitors, and starts its schedule.
 type PublishEvent struct {
@@ -153,7 +155,8 @@ type ChangeVenue struct {
 
 func (c *ChangeVenue) Validate() error {
 	return cmp.Or(validLabel("venue.name", c.Venue.Name, 1, eventspec.DetailMax),
-		validLabel("venue.address", c.Venue.Address, 0, eventspec.DetailMax))
+		validLabel("venue.address", c.Venue.Address, 0, eventspec.DetailMax),
+		validLabel("venue.city", c.Venue.City, 0, eventspec.DetailMax))
 }
 
 // CancelEvent cancels an event for good, and refunds its orders.

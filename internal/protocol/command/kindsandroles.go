@@ -41,6 +41,7 @@ var table = [256]row{
 	87: define[CancelInvoice]("cancel_invoice", owners|role.BoxOffice, audited|keyed),
 
 	16: define[PutEvent]("put_event", owners, long|audited),
+	97: define[PutShow]("put_show", owners, long|audited),
 	17: define[SetSale]("set_sale", owners, priority|audited|keyed),
 	18: define[Block]("block", owners|role.BoxOffice, audited|keyed),
 	24: define[PutPicture]("put_picture", owners, long),
@@ -108,6 +109,7 @@ var table = [256]row{
 	79: define[ErasePerson]("erase_person", settlement|owners, audited),
 
 	64: define[AssignEvent]("assign_event", owners, directory|long),
+	95: define[AssignDates]("assign_dates", owners, directory|long),
 	29: define[FinishEvents]("finish_events", role.Leader, directory),
 	65: define[PutKey]("put_key", frontends, directory),
 	66: define[PutUser]("put_user", owners, directory|audited),
@@ -119,6 +121,8 @@ var table = [256]row{
 
 	62: define[PutProfile]("put_profile", owners, directory|long|audited),
 	58: define[PutTranslations]("put_translations", owners, directory|long|audited),
+	98: define[PutVenue]("put_venue", owners, directory|audited),
+	99: define[PutSeatingPlan]("put_seating_plan", owners, directory|long|audited),
 	63: define[PutInvitation]("put_invitation", owners, directory|audited),
 	69: define[AnswerInvitation]("answer_invitation", settlement, directory|audited),
 	84: define[PutWebhook]("put_webhook", owners, directory|audited),

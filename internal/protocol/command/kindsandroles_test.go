@@ -26,10 +26,13 @@ func TestEveryRowHasRolesAndItsOwnNameAndStruct(t *testing.T) {
 		}
 		names[kind.String()] = true
 	}
-	if command.Kind(99).String() != "kind_99" || command.Kind(99).MayBeLong() {
+	if command.Kind(127).String() != "kind_127" || command.Kind(127).MayBeLong() {
 		t.Error("an unknown kind must not be long, and must print its number")
 	}
 }
+
+// ofADescription are the types whose encoding package eventspec tests.
+var ofADescription = []reflect.Type{reflect.TypeFor[eventspec.Spec](), reflect.TypeFor[eventspec.Section](), reflect.TypeFor[eventspec.Shape]()}
 
 // The library silently drops two fields with one key, and writes the name of a field that has none. A field that is
 // written although it is empty would make a later build's commands unreadable for this one.
@@ -40,7 +43,7 @@ func TestEveryFieldHasANumberOfItsOwn(t *testing.T) {
 		if typ.Kind() == reflect.Slice {
 			check(typ.Elem())
 		}
-		if typ.Kind() != reflect.Struct || typ == reflect.TypeFor[eventspec.Spec]() { // which has a test of its own
+		if typ.Kind() != reflect.Struct || slices.Contains(ofADescription, typ) {
 			return
 		}
 		used := map[string]bool{}

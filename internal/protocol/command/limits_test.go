@@ -45,7 +45,7 @@ func TestSplitRefuses(t *testing.T) {
 		{"cut off", sized(command.KindFor[command.HashState](), 21)[:22], false},
 		{"largest", sized(command.KindHold, shortMax), true},
 		{"larger than the largest", sized(command.KindHold, shortMax+1), false},
-		{"unknown kind with a valid length", sized(99, 21), true},
+		{"unknown kind with a valid length", sized(127, 21), true},
 		{"truncated long length", []byte{0xFF, 0xFF, 30, 0, 0}, false},
 		{"long, only a header", longSized(command.KindFor[command.PutEvent](), 21), true},
 		{"long, largest", longSized(command.KindFor[command.PutEvent](), longMax), true},
@@ -177,7 +177,7 @@ func TestDecodersRefuse(t *testing.T) {
 		{"block too large", command.Append(nil, block(4097)), "seats"},
 		{"block of a seat index above the limit", command.Append(nil, &command.Block{Seats: []holdfast.SeatIndex{beyond}}), "seats"},
 
-		{"unknown kind", patched(&command.HashState{}, -22, 99), "kind"},
+		{"unknown kind", patched(&command.HashState{}, -22, 127), "kind"},
 		{"kind zero", patched(&command.HashState{}, -22, 0), "kind"},
 	} {
 		var d command.Decoder

@@ -15,6 +15,12 @@ func OrganizationOf(c Command) string {
 	switch c := c.(type) {
 	case *AssignEvent:
 		return c.Spec.Organization
+	case *AssignDates:
+		return c.Show.Spec.Organization
+	case *PutVenue:
+		return c.Organization
+	case *PutSeatingPlan:
+		return c.Organization
 	case *PutUser:
 		return c.User.Organization
 	case *NoteKeyUse:

@@ -29,6 +29,7 @@ var (
 
 	Event   = define[None, view.Event]("event", programs|office, 0) // it has the prices
 	Plan    = define[PlanRequest, view.Plan]("plan", role.Operator|role.Owner, Long)
+	Show    = define[None, view.Show]("show", trusted|role.Owner|role.Auditor, 0) // it has the hashes of codes
 	Picture = define[None, []byte]("picture", anyone, 0)
 	Seats   = define[None, holdfast.SeatMap]("seats", anyone, FromView)
 	Watch   = define[WatchRequest, holdfast.Changes]("watch", anyone, Paged|Endless)
@@ -172,6 +173,8 @@ var (
 // What an organization's owners have set.
 var (
 	Profile     = define[ProfileRequest, organization.Public]("profile", anyone, OfDirectory)
+	Venues      = define[VenueRequest, []organization.VenueSummary]("venues", trusted|role.Owner, OfDirectory|NeverStale)
+	SavedPlan   = define[VenueRequest, organization.SavedPlan]("saved_plan", trusted|role.Owner, OfDirectory|NeverStale)
 	Invitations = define[UsersRequest, []organization.Invitation]("invitations", trusted|role.Owner,
 		OfDirectory|NeverStale)
 	// PaymentAccounts lists the organizations' own accounts without their keys, and PaymentKeys with them.

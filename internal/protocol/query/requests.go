@@ -316,11 +316,20 @@ type MoveState struct {
 	Number uint16           // of the move; 0: the event has never moved to or from this shard
 	To     holdfast.ShardID // the target shard
 	Data   []byte           // a part of the exported event; empty at its end, and when the move is finished
+	// With is the date of the event's show whose move carries this one, or 0. That move must be completed first.
+	With holdfast.EventID `cbor:",omitzero"`
 
 	Full         bool // the shard cannot import an event
 	RestoreEpoch holdfast.RestoreEpoch
 	Suspended    bool   `cbor:",omitzero"` // sales wait for an operator after a restore
 	Progress     uint64 // grows with each export, import and finished move of the shard
+}
+
+// VenueRequest asks for an organization's saved venues, or with Slug for one. Plan names one of its seating plans; the answer
+// is zero if there is none.
+type VenueRequest struct {
+	Organization string
+	Slug, Plan   string
 }
 
 // ColdFileID names the file of an offloaded event, and says how to check it.

@@ -71,6 +71,28 @@ var answers = query.Table(
 		return p, nil
 	}),
 
+	query.Answer(query.Venues,
+		func(m *Machine, c *query.Call, q query.VenueRequest) (found []organization.VenueSummary, _ error) {
+			if !c.MaySee(q.Organization) {
+				return nil, nil
+			}
+			for _, v := range m.recordsOf(q.Organization).Venues {
+				if q.Slug == "" || q.Slug == v.Slug {
+					found = append(found, v.Summary())
+				}
+			}
+			return found, nil
+		}),
+
+	query.Answer(query.SavedPlan, func(m *Machine, c *query.Call, q query.VenueRequest) (none organization.SavedPlan, _ error) {
+		r := m.recordsOf(q.Organization)
+		at, found := r.findVenue(q.Slug)
+		if !found || !c.MaySee(q.Organization) || r.Venues[at].PlanIndex(q.Plan) < 0 {
+			return none, nil
+		}
+		return r.Venues[at].Plans[r.Venues[at].PlanIndex(q.Plan)], nil
+	}),
+
 	query.Answer(query.Invitations,
 		func(m *Machine, c *query.Call, q query.UsersRequest) (found []organization.Invitation, _ error) {
 			for _, r := range m.records {

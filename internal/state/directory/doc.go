@@ -13,6 +13,7 @@
 //   - An AssignEvent with a known name but a different spec (event description) is refused with EventConflict. The
 //     result has the existing event's id and shard.
 //   - An AssignEvent is refused with NameTaken if another show has reserved its name or its show's: see names.go.
+//   - An AssignDates adds all of its dates that the show does not have yet, or none.
 //   - An AssignEvent whose spec is marked as deleted frees the name, unless another event has taken it since.
 //   - A cluster starts with Config.Shards shards. Each AddShard command adds one more.
 //   - PutKey stores a frontend's public key until it expires. There are at most holdfast.FrontendKeysMax keys.

@@ -11,12 +11,17 @@ import (
 
 // This file has the limits that a growing site can reach in the directory: see docs/operating/limits.md.
 
-// reachedLimit says which limit leaves no room for a new event, and what to do. It returns "" if there is room.
-func (m *Machine) reachedLimit(a *Assignment) string {
+// reachedLimit says which limit leaves no room for new dates of one show, and what to do. It returns "" if there is room.
+func (m *Machine) reachedLimit(added []Assignment) string {
+	a := &added[0]
+	specBytes := m.specBytes
+	for i := range added {
+		specBytes += added[i].FirstSpecBytes
+	}
 	dates := len(m.dates[nameKey(a.Show)])
-	shardIsFull := m.eventsPerShard[a.Shard-1] >= holdfast.EventsPerShardMax
+	shardIsFull := m.eventsPerShard[a.Shard-1]+len(added) > holdfast.EventsPerShardMax
 	switch {
-	case dates >= eventspec.DatesMax:
+	case dates+len(added) > eventspec.DatesMax:
 		return fmt.Sprintf("a show has at most %d dates, past ones included: give further dates another show name",
 			eventspec.DatesMax)
 	case shardIsFull && dates > 0:
@@ -26,10 +31,10 @@ func (m *Machine) reachedLimit(a *Assignment) string {
 	case shardIsFull:
 		return fmt.Sprintf("every shard has its %d unfinished events: close the sales that have ended, "+
 			"or ask an operator to add a shard with: holdfast cluster shards add", holdfast.EventsPerShardMax)
-	case m.specBytes+a.FirstSpecBytes > AllSpecsBytesMax:
+	case specBytes > AllSpecsBytesMax:
 		return fmt.Sprintf("the descriptions of the cluster's unfinished events have their %d MiB: "+
 			"delete drafts, close the sales that have ended, or wait until events are over", AllSpecsBytesMax>>20)
-	case len(m.assignments) == holdfast.EventsMax:
+	case len(m.assignments)+len(added) > holdfast.EventsMax:
 		return "the cluster has used all its event ids: new events need a new cluster"
 	}
 	return ""

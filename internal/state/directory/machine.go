@@ -153,7 +153,7 @@ func (m *Machine) execute(cmd []byte, author string) command.Result {
 	invariant.Require(err == nil, "%v", err)
 	switch decoded.(type) {
 	case *command.PutUser, *command.PutProfile, *command.PutTranslations, *command.PutInvitation, *command.PutWebhook,
-		*command.StartRehearsal:
+		*command.StartRehearsal, *command.PutVenue, *command.PutSeatingPlan:
 		if !m.isOwnerOrProgram(author) {
 			return command.Result{Outcome: holdfast.NotAnOwner}
 		}
@@ -164,6 +164,12 @@ func (m *Machine) execute(cmd []byte, author string) command.Result {
 			return m.freeName(c.Spec, c.Event)
 		}
 		return m.assign(c.Spec)
+	case *command.AssignDates:
+		return m.assignDates(c)
+	case *command.PutVenue:
+		return command.Result{Outcome: m.putVenue(c)}
+	case *command.PutSeatingPlan:
+		return command.Result{Outcome: m.putSeatingPlan(c)}
 	case *command.FinishEvents:
 		m.finishEvents(c.Events)
 		return command.Result{Outcome: holdfast.OK}
@@ -222,31 +228,56 @@ func (m *Machine) execute(cmd []byte, author string) command.Result {
 
 // assign gives a new event an id and a shard, unless an event with that name already has them.
 func (m *Machine) assign(spec eventspec.Spec) command.Result {
-	encoded := spec.Append(m.specBuffers[0][:0])
-	m.specBuffers[0] = encoded
 	if a, ok := m.Assignment(spec.Name); ok && a.Organization == spec.Organization {
 		r := command.Result{Outcome: holdfast.EventConflict, Event: a.Event, Shard: a.Shard}
 		if a.FirstSpec == nil {
 			return r
 		}
+		m.specBuffers[0] = spec.Append(m.specBuffers[0][:0])
 		m.specBuffers[1] = a.FirstSpec.Append(m.specBuffers[1][:0])
-		if bytes.Equal(encoded, m.specBuffers[1]) {
+		if bytes.Equal(m.specBuffers[0], m.specBuffers[1]) {
 			r.Outcome = holdfast.OK
 		}
 		return r
 	}
-	if conflict := m.newNameConflict(spec.Name, spec.ShowKey()); conflict.Field != "" {
-		return command.Result{Outcome: holdfast.NameTaken, Field: conflict.Field, Reason: conflict.Reason}
+	return m.addDates(&spec)
+}
+
+// assignDates is assign for several dates. Those that the show has already stay as they are.
+func (m *Machine) assignDates(c *command.AssignDates) command.Result {
+	var added []*eventspec.Spec
+	for _, date := range c.ForEachDate() {
+		if a, exists := m.Assignment(date.Spec.Name); !exists || a.showKey() != date.Spec.ShowKey() {
+			added = append(added, &date.Spec)
+		}
 	}
-	a := newAssignment(holdfast.EventID(len(m.assignments)+1), m.leastLoadedShard(), &spec, len(encoded))
-	if dates := m.dates[nameKey(a.Show)]; len(dates) > 0 {
-		a.Shard = m.assignments[dates[0]-1].Shard
+	if len(added) == 0 {
+		return command.Result{Outcome: holdfast.OK}
 	}
-	if reason := m.reachedLimit(&a); reason != "" {
+	return m.addDates(added...)
+}
+
+// addDates gives each of some new dates of one show an id, or none of them. The result has the first.
+func (m *Machine) addDates(specs ...*eventspec.Spec) command.Result {
+	shard := m.leastLoadedShard()
+	if dates := m.dates[nameKey(specs[0].ShowName())]; len(dates) > 0 {
+		shard = m.assignments[dates[0]-1].Shard
+	}
+	added := make([]Assignment, len(specs))
+	for i, spec := range specs {
+		if conflict := m.newNameConflict(spec.Name, spec.ShowKey()); conflict.Field != "" {
+			return command.Result{Outcome: holdfast.NameTaken, Field: conflict.Field, Reason: conflict.Reason}
+		}
+		m.specBuffers[0] = spec.Append(m.specBuffers[0][:0])
+		added[i] = newAssignment(holdfast.EventID(len(m.assignments)+1+i), shard, spec, len(m.specBuffers[0]))
+	}
+	if reason := m.reachedLimit(added); reason != "" {
 		return command.Result{Outcome: holdfast.EventsFull, Reason: reason}
 	}
-	m.add(a)
-	return command.Result{Outcome: holdfast.OK, Event: a.Event, Shard: a.Shard}
+	for _, a := range added {
+		m.add(a)
+	}
+	return command.Result{Outcome: holdfast.OK, Event: added[0].Event, Shard: shard}
 }
 
 // freeName makes the name of a deleted event available for a new event. The command may be a late retry, so it is

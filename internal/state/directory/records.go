@@ -22,6 +22,8 @@ type records struct {
 	Invitations []organization.Invitation    `cbor:"2,keyasint,omitempty"` // sorted by address
 	Endpoints   []organization.Endpoint      `cbor:"3,keyasint,omitempty"` // oldest first
 	Accounts    []organization.StoredAccount `cbor:"4,keyasint,omitempty"` // newest first
+	Venues      []organization.Venue         `cbor:"5,keyasint,omitempty"` // sorted by slug
+	PlansBytes  int                          `cbor:"6,keyasint,omitzero"`  // encoded size of the venues' plans
 
 	bytes int // the result of size
 }
@@ -29,7 +31,7 @@ type records struct {
 // size is more than the encoded records take, even when every webhook has all its deliveries.
 func (r *records) size() int {
 	return 16<<10 + len(r.Public.Logo) + translationBytes(r.Public.Translations) + len(r.Invitations)<<10 +
-		len(r.Endpoints)*(8<<10+organization.DeliveriesMax*640) + len(r.Accounts)*(4<<10)
+		len(r.Endpoints)*(8<<10+organization.DeliveriesMax*640) + len(r.Accounts)*(4<<10) + len(r.Venues)*(4<<10) + r.PlansBytes
 }
 
 func translationBytes(all []organization.Translation) (n int) {
@@ -258,6 +260,7 @@ func (m *Machine) checkRecords(broken func(rule, format string, args ...any)) {
 			!slices.IsSortedFunc(p.Translations, organization.Translation.Compare) {
 			broken(ruleRecords, "the records of %q are out of order or appear twice", name)
 		}
+		r.checkVenues(broken)
 		total += r.size()
 	}
 	if total != m.recordsBytes || total > AllRecordsBytesMax {

@@ -73,7 +73,7 @@ func (c Counts) Public() holdfast.Counts {
 
 // VisibleCounts returns the counts that people see, for the spec that the inventory was last given. They leave out the
 // units that the organizer has removed, which the inventory keeps as blocked. The total counts tickets only, without
-// extras such as parking. Units count as free only as far as their days have room.
+// extras such as parking.
 func (inv *Inventory) VisibleCounts(spec *eventspec.Spec) (total holdfast.Counts,
 	sections, tiers, allocations []holdfast.Counts) {
 	bySection := inv.BySection()
@@ -92,9 +92,6 @@ func (inv *Inventory) VisibleCounts(spec *eventspec.Spec) (total holdfast.Counts
 		if !spec.IsExtra(holdfast.SectionIndex(i)) {
 			tickets.add(&bySection[i])
 		}
-	}
-	if inv.HasDayLimits() {
-		inv.limitByDays(spec, &tickets, bySection, byTier, byAllocation)
 	}
 	return tickets.Public(), public(bySection), public(byTier), public(byAllocation)
 }

@@ -28,80 +28,115 @@ func (inv *Inventory) isReturned(u holdfast.SeatIndex) bool {
 // HasDayLimits reports whether some day of the event has a capacity.
 func (inv *Inventory) HasDayLimits() bool { return inv.geometry.days.Any() }
 
-// Stock returns the counts of each tier on which the days' places depend.
+// Stock returns the counts of each tier, as buyers of the public sale see them.
 func (inv *Inventory) Stock() []eventspec.TierStock {
-	stock := make([]eventspec.TierStock, inv.geometry.tierCount)
+	g := inv.geometry
+	stock := make([]eventspec.TierStock, g.tierCount)
 	for tier := range stock {
 		stock[tier].Taken = int(inv.TakenInTier(holdfast.TierIndex(tier)))
 	}
-	from, to := inv.geometry.zonesFor(holdfast.Public, holdfast.AnySection)
-	for i := from; i < to; i++ {
-		stock[inv.geometry.zones[i].tier].Free += int(inv.zoneCounts[i][holdfast.Free])
+	for i := range g.zones {
+		z := &g.zones[i]
+		switch free := int(inv.zoneCounts[i][holdfast.Free]); {
+		case z.allocation == holdfast.Public:
+			stock[z.tier].Free += free
+		case g.reserves(z.allocation):
+			stock[z.tier].Reserved += free
+		}
 	}
 	for _, u := range inv.returned {
-		switch {
+		n := &stock[inv.Tier(u)]
+		switch isFree := inv.State(u) == holdfast.Free; {
 		case inv.IsTaken(u):
-		case inv.State(u) == holdfast.Free && inv.Allocation(u) == holdfast.Public:
-			stock[inv.Tier(u)].Returned++
+		case isFree && inv.Allocation(u) == holdfast.Public:
+			n.Returned++
+		case isFree && g.reserves(inv.Allocation(u)):
+			n.Reserved--
+			n.Withheld++
 		default:
-			stock[inv.Tier(u)].Withheld++
+			n.Withheld++
 		}
 	}
 	return stock
+}
+
+// reserves reports whether the units that are sold as part of an allocation keep their days for its buyers. Those of the
+// public sale do not, even while a presale keeps them back.
+func (g *geometry) reserves(soldAs holdfast.AllocationIndex) bool {
+	return soldAs != holdfast.Public && int(soldAs) <= g.specAllocationCount
 }
 
 // Sellable is OnSale without the free units for which the days have no room.
 func (inv *Inventory) Sellable() Counts {
 	counts := inv.OnSale()
 	if inv.HasDayLimits() {
-		_, blocked := inv.geometry.days.Available(inv.Stock())
-		counts[holdfast.Free] -= uint32(blocked)
+		counts[holdfast.Free] = uint32(inv.geometry.days.Availability(inv.Stock(), 0).Total.Tickets)
 	}
 	return counts
 }
 
 // CheckDays returns OK if the days have room for a hold or order to exchange the units current for next. Otherwise it
-// returns NotEnough if they would once other buyers' holds end, and else SoldOut.
+// returns NotEnough if they would once other buyers' holds end, and else SoldOut. Units of an allocation need room among
+// those in use. Others also leave room for all that the allocations have not sold.
 func (inv *Inventory) CheckDays(next, current []holdfast.SeatIndex) holdfast.Outcome {
-	limits := &inv.geometry.days
+	g := inv.geometry
+	limits := &g.days
 	if !limits.Any() {
 		return holdfast.OK
 	}
-	inv.steps += len(inv.geometry.zones) + holdfast.DaysMax*len(limits.Days) + len(inv.returned)
-	var added, heldByOthers [holdfast.DaysMax]int
-	count := func(byDay *[holdfast.DaysMax]int, tier holdfast.TierIndex, n int) {
-		for day := range limits.Days[tier].All() {
-			byDay[day] += n
-		}
-	}
-	for tier, counts := range inv.sums.byTier {
-		count(&heldByOthers, holdfast.TierIndex(tier), int(counts[holdfast.Held]+counts[holdfast.Paying]))
+	inv.steps += len(g.zones) + holdfast.DaysMax*len(limits.Days) + len(inv.returned)
+	var added, heldByOthers byDay
+	for i := range g.zones {
+		counts := &inv.zoneCounts[i]
+		heldByOthers.add(g, &g.zones[i], int(counts[holdfast.Held]+counts[holdfast.Paying]))
 	}
 	for _, u := range next {
 		if !inv.IsTaken(u) && !inv.isReturned(u) {
-			count(&added, inv.Tier(u), 1)
+			added.add(g, &g.zones[g.zoneOf(u)], 1)
 		}
 	}
 	for _, u := range current {
 		if inv.IsTaken(u) && !inv.isReturned(u) && !slices.Contains(next, u) {
-			count(&added, inv.Tier(u), -1)
+			added.add(g, &g.zones[g.zoneOf(u)], -1)
 		}
 		if inv.IsTaken(u) && inv.State(u) != holdfast.Sold {
-			count(&heldByOthers, inv.Tier(u), -1)
+			heldByOthers.add(g, &g.zones[g.zoneOf(u)], -1)
 		}
 	}
-	used := limits.Used(inv.Stock())
+	stock := inv.Stock()
+	used := limits.Used(stock)
+	room := limits.Room(stock)
 	outcome := holdfast.OK
 	for day, capacity := range limits.Capacity {
-		switch excess := used[day] + added[day] - int(capacity); {
-		case added[day] <= 0 || excess <= 0:
-		case excess > heldByOthers[day]:
-			return holdfast.SoldOut
-		default:
-			outcome = holdfast.NotEnough
+		for _, n := range [...]struct{ added, room, heldByOthers int }{
+			{added.all[day], int(capacity) - used[day], heldByOthers.all[day]},
+			{added.unreserved[day], room[day], heldByOthers.unreserved[day]},
+		} {
+			switch excess := n.added - n.room; {
+			case n.added <= 0 || excess <= 0:
+			case excess > n.heldByOthers:
+				return holdfast.SoldOut
+			default:
+				outcome = holdfast.NotEnough
+			}
 		}
 	}
 	return outcome
+}
+
+// byDay counts units on each day that has a capacity: all of them, and those outside the allocations.
+type byDay struct{ all, unreserved [holdfast.DaysMax]int }
+
+func (n *byDay) add(g *geometry, z *zone, units int) {
+	if units == 0 {
+		return
+	}
+	for day := range g.days.Days[z.tier].All() {
+		n.all[day] += units
+		if !g.reserves(z.allocation) {
+			n.unreserved[day] += units
+		}
+	}
 }
 
 // addsEnded reports whether the units add one whose days are over to the request's hold.
@@ -127,24 +162,39 @@ func (inv *Inventory) pickReturned(
 	return units
 }
 
-// limitByDays lowers the free counts of VisibleCounts to what the days have room for.
-func (inv *Inventory) limitByDays(spec *eventspec.Spec, total *Counts, bySection, byTier, byAllocation []Counts) {
+// Availability returns what staff can still sell at a Unix time in milliseconds, from the public sale and the allocations
+// together, and how much of that each allocation has. counts are those of VisibleCounts.
+func (inv *Inventory) Availability(spec *eventspec.Spec, tiers, allocations []holdfast.Counts, nowMs int64) (
+	all eventspec.Availability, byAllocation []int) {
 	stock := inv.Stock()
-	_, blockedInPublic := inv.geometry.days.Available(stock)
-	for tier := range byTier {
-		stock[tier].Free = int(byTier[tier][holdfast.Free]) // with those of allocations
+	kept := make([]eventspec.TierStock, len(stock)) // as the allocations' buyers see it
+	for _, u := range inv.returned {
+		if inv.State(u) == holdfast.Free && inv.geometry.reserves(inv.Allocation(u)) {
+			kept[inv.Tier(u)].Returned++
+		}
 	}
-	available, blocked := inv.geometry.days.Available(stock)
-	total[holdfast.Free] -= uint32(blocked)
-	for tier := range byTier {
-		byTier[tier][holdfast.Free] = uint32(available[tier])
+	for tier, n := range stock {
+		kept[tier].Free = n.Reserved + kept[tier].Returned
+		kept[tier].Taken = n.Taken + n.Returned + n.Withheld - kept[tier].Returned
+		stock[tier].Free = tiers[tier].Free - kept[tier].Free
 	}
-	byAllocation[holdfast.Public][holdfast.Free] -= min(uint32(blockedInPublic), byAllocation[holdfast.Public][holdfast.Free])
-	for i := range byAllocation {
-		byAllocation[i][holdfast.Free] = min(byAllocation[i][holdfast.Free], total[holdfast.Free])
+	all = spec.Availability(stock, nowMs)
+	reserved := spec.Availability(kept, nowMs)
+	for i, n := range allocations {
+		limit := all.Total.Tickets
+		if soldAs := inv.geometry.soldAs; soldAs == nil && i > 0 || soldAs != nil && inv.geometry.reserves(soldAs[i]) {
+			limit = reserved.Total.Tickets
+		}
+		byAllocation = append(byAllocation, min(n.Free, limit))
 	}
-	for i := range bySection {
-		free := &bySection[i][holdfast.Free]
-		*free = min(*free, byTier[spec.Sections[i].Tier.Index()][holdfast.Free])
+	add := func(to *eventspec.Available, more eventspec.Available) {
+		if more.Tickets > 0 {
+			*to = eventspec.Available{Tickets: to.Tickets + more.Tickets}
+		}
 	}
+	add(&all.Total, reserved.Total)
+	for tier := range all.Tiers {
+		add(&all.Tiers[tier], reserved.Tiers[tier])
+	}
+	return all, byAllocation
 }

@@ -15,22 +15,23 @@ import (
 // A unit's number never changes. When an update of the spec adds rows, their units are numbered after all existing
 // ones. The numbering therefore depends on both the spec and the order in which rows were added (growthSteps).
 type geometry struct {
-	growthSteps        []eventspec.Growth // the rows and general-admission places, in the order they were added
-	rows               []row              // ordered by first unit
-	segments           []segment          // ordered by first unit; an extra last element marks the end
-	zones              []zone             // sorted by zoneKey
-	zoneKeys           []uint32           // the zoneKey of each zone, for binary search
-	searchOrder        []uint32           // indexes into segments, zone by zone, and front to back within each zone
-	segmentHints       []uint32           // element i is the segment of unit i*unitsPerHint: see segmentOf
-	unitCount          uint32
-	tierCount          int
-	isGeneralAdmission []bool // indexed by section
-	allocationCount    int    // includes Public
-	hasExtras          bool
-	accessible         eventspec.Accessible // how wheelchair spaces and companion seats are sold
-	days               eventspec.DayLimits
-	afterAisle         unitSet // seats with an aisle between them and the seat before
-	wheelchairs        unitSet // wheelchair spaces
+	growthSteps         []eventspec.Growth // the rows and general-admission places, in the order they were added
+	rows                []row              // ordered by first unit
+	segments            []segment          // ordered by first unit; an extra last element marks the end
+	zones               []zone             // sorted by zoneKey
+	zoneKeys            []uint32           // the zoneKey of each zone, for binary search
+	searchOrder         []uint32           // indexes into segments, zone by zone, and front to back within each zone
+	segmentHints        []uint32           // element i is the segment of unit i*unitsPerHint: see segmentOf
+	unitCount           uint32
+	tierCount           int
+	isGeneralAdmission  []bool // indexed by section
+	allocationCount     int    // includes Public
+	specAllocationCount int    // without Public
+	hasExtras           bool
+	accessible          eventspec.Accessible // how wheelchair spaces and companion seats are sold
+	days                eventspec.DayLimits
+	afterAisle          unitSet // seats with an aisle between them and the seat before
+	wheelchairs         unitSet // wheelchair spaces
 
 	// removedUnits counts the units that the organizer has removed (see removal.go), by section, tier and the spec's
 	// allocation. Only those fields are set in the map's keys. Removed general-admission places count as public.
@@ -163,12 +164,13 @@ func appendGrowth(growthSteps []eventspec.Growth, g eventspec.Growth) []eventspe
 
 func buildGeometry(spec *eventspec.Spec, growthSteps []eventspec.Growth, soldAs []holdfast.AllocationIndex) *geometry {
 	g := &geometry{
-		growthSteps:     growthSteps,
-		soldAs:          soldAs,
-		tierCount:       len(spec.Tiers),
-		allocationCount: 1 + len(spec.Allocations),
-		accessible:      spec.Accessible,
-		days:            spec.DayLimits(),
+		growthSteps:         growthSteps,
+		soldAs:              soldAs,
+		tierCount:           len(spec.Tiers),
+		allocationCount:     1 + len(spec.Allocations),
+		specAllocationCount: len(spec.Allocations),
+		accessible:          spec.Accessible,
+		days:                spec.DayLimits(),
 	}
 	for i := range spec.Sections {
 		g.isGeneralAdmission = append(g.isGeneralAdmission, spec.Sections[i].General())

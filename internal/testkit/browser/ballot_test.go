@@ -24,15 +24,19 @@ const drawDelay = 10 * time.Minute
 func newBallotShop(t *testing.T, change func(*eventspec.Spec)) *ballotShop {
 	s := &ballotShop{t: t, closes: time.Now().Add(6 * time.Hour), addresses: map[*tab]string{}}
 	s.Shop = testShop(t, func(spec *eventspec.Spec) {
-		spec.Queue.Enabled = false
-		spec.Phases = []eventspec.Phase{{Name: "Fan ballot"}}
-		spec.Phases[0].Opens.UnixMs = 1 // before the clock of a new cluster
-		spec.Phases[0].Ballot.Closes.UnixMs = s.closes.UnixMilli()
-		spec.Phases[0].Ballot.DrawDelayMs = uint32(drawDelay.Milliseconds())
+		addBallot(spec, s.closes)
 		change(spec)
 	})
 	s.SetTime(time.Now())
 	return s
+}
+
+func addBallot(spec *eventspec.Spec, closes time.Time) {
+	spec.Queue.Enabled = false
+	spec.Phases = []eventspec.Phase{{Name: "Fan ballot"}}
+	spec.Phases[0].Opens.UnixMs = 1 // before the clock of a new cluster
+	spec.Phases[0].Ballot.Closes.UnixMs = closes.UnixMilli()
+	spec.Phases[0].Ballot.DrawDelayMs = uint32(drawDelay.Milliseconds())
 }
 
 func (s *ballotShop) closeEntries() { s.SetTime(s.closes) }

@@ -76,6 +76,7 @@ func TestAFestivalFromTheEditorToItsThirdDay(t *testing.T) {
 	guest.do("choose tickets", click(".action .main"), whenShown("#tickets"))
 	guest.until("the buttons work", `document.readyState === 'complete'`)
 	guest.do("take a pass and the second day", click(plus("0")), click(plus("2")))
+	guest.untilText("the running total", "#total", "€170.00")
 	guest.check("festival-list")
 	screens := []image.Image{guest.picture("body")}
 	guest.do("go on", click("#tickets .main"), whenShown("#pay"))

@@ -31,8 +31,8 @@ func Of(kind command.Kind, seed uint64) command.Command {
 			sale.WithoutFees = false
 			sale.InvoiceOpen = false
 		}
-		if put, ok := c.(*command.PutEvent); ok && len(put.Dates) > 0 { // random dates would not fit the description
-			put.Dates = []command.DateUpdate{{Event: put.Event + 1, ExpectedVersion: put.Dates[0].ExpectedVersion, Date: dateOf(&put.Spec)}}
+		if put, ok := c.(*command.PutShow); ok { // it needs an event for its one date
+			put.Events = []command.DateEvent{{Event: put.Event + 1, ExpectedVersion: put.ExpectedVersion}}
 		}
 		if start, ok := c.(*command.StartRehearsal); ok { // random numbers would rarely all be within their limits
 			start.Key = bytes.Repeat([]byte{byte(random.Uint32())}, organization.RehearsalKeyBytes)
@@ -56,10 +56,15 @@ func Of(kind command.Kind, seed uint64) command.Command {
 	panic(fmt.Sprintf("commandtest: found no valid %s; add values for its fields to fill: %v", kind, err))
 }
 
-// dateOf returns another date of a show, which repeats all that a date can have of its own.
-func dateOf(s *eventspec.Spec) eventspec.Date {
-	return eventspec.Date{Name: "other", Doors: s.Details.Doors, Starts: s.Details.Starts, Ends: s.Details.Ends,
-		Venue: s.Details.Venue, Allocations: s.Allocations, Tiers: s.Tiers, PriceTypes: s.Prices.Types}
+// showOf returns a show with one date, which overrides all that a date can.
+func showOf(s eventspec.Spec) eventspec.Show {
+	d := &s.Details
+	plan := s.Plan()
+	plan.Name = "Other"
+	return eventspec.Show{Spec: s, Plans: []eventspec.SeatingPlan{plan}, Dates: []eventspec.Date{{
+		Name: "other", Doors: d.Doors, Starts: d.Starts, Ends: d.Ends, Venue: d.Venue, TimeZone: s.TimeZone.Name, Plan: "Other",
+		Prices: []eventspec.TierPrice{{Tier: s.Tiers[0].Name, PriceMinor: s.Tiers[0].PriceMinor}}, Allocations: plan.Allocations,
+	}}}
 }
 
 func oneOf[T any](random *rand.Rand, values ...T) T { return values[random.IntN(len(values))] }
@@ -69,6 +74,12 @@ func fill(v reflect.Value, random *rand.Rand, empty float64) {
 	switch p := v.Addr().Interface().(type) {
 	case *eventspec.Spec:
 		*p = rapid.Custom(spectest.Any).Example(int(random.Int32()))
+		return
+	case *eventspec.Show:
+		*p = showOf(rapid.Custom(spectest.Any).Example(int(random.Int32())))
+		return
+	case *organization.SavedPlan:
+		*p = organization.NewSavedPlan("Seated", new(rapid.Custom(spectest.Any).Example(int(random.Int32()))))
 		return
 	case *[]command.SeatSelection:
 		*p = selections(random)

@@ -90,6 +90,7 @@ func (b *builder) planEverything(days []int) {
 	b.announce(s, -50, b.describe(s, "promos: [{code: "+PromoCode+", percent: 10}]")+fmt.Sprintf(`embed: ["https://www.harbour-theatre.example"]
 rules: {seats_per_hold: 6, seats_per_buyer: 12, no_orphans: true}
 waitlist: {offer: 1h}
+show_stock: true
 resale: {enabled: true, until_hours_before: 2}
 accessible: {release: section}
 price_types: [{name: Adult}, {name: Child, per_order: 4}, {name: Member, needs_code: true}]

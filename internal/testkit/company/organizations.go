@@ -75,6 +75,13 @@ func (b *builder) planOrganizations() {
 	owner := b.as(theatre, holdfast.RoleOwner)
 	b.plan(b.officeHour(-90), theatre,
 		call(owner, organizer.CreateAPIKey, organizer.APIKeyRequest{Name: "website", Role: holdfast.RoleViewer}))
+	studio := organizer.VenueRef{Venue: "studio"}
+	b.plan(b.officeHour(-91), theatre,
+		call(owner, organizer.SaveVenue, organizer.VenueDetails{VenueRef: studio, Name: "Harbour Theatre Studio", TimeZone: timeZone}))
+	b.plan(b.officeHour(-90), theatre, call(owner, organizer.SaveSeatingPlan, organizer.SeatingPlanFile{
+		SeatingPlanRef: organizer.SeatingPlanRef{VenueRef: studio, Plan: "Seated"},
+		Data:           []byte(`{tiers: [Stalls], sections: [{name: Stalls, tier: Stalls, rows: A-C x 8}]}`),
+	}))
 	// No name server knows the domain .invalid, so nothing is ever delivered.
 	b.plan(b.officeHour(-90), theatre,
 		call(owner, organizer.CreateWebhook, organizer.WebhookSettings{URL: "https://crm." + Theatre + ".invalid/orders"}))

@@ -82,9 +82,9 @@ func checkEveryState(t *testing.T, s *Site, owner organizer.Caller) {
 func checkEveryFeature(t *testing.T, s *Site) {
 	e, err := s.Operator.Event(t.Context(), s.Everything.EventRef)
 	s.must(err)
-	// Company.Show has the first two. Days cannot limit a hall with seats. The others are other ways to write what it has,
+	// The first three are for shows. Days cannot limit a hall with seats. The others are other ways to write what it has,
 	// or have no effect. TicketCodes would hide its tickets from all other tests.
-	elsewhere := []string{"Show", "Dates", "Days", "DescriptionFile", "Plan", "SkipDefaults", "Notify", "TicketCodes"}
+	elsewhere := []string{"Show", "Dates", "Plans", "Days", "DescriptionFile", "Plan", "SkipDefaults", "Notify", "TicketCodes"}
 	for field, value := range reflect.Indirect(reflect.ValueOf(eventfile.Describe(&e.Spec))).Fields() {
 		if field.IsExported() && value.IsZero() && !slices.Contains(elsewhere, field.Name) {
 			t.Errorf("%s does not use %s", e.Name, field.Name)

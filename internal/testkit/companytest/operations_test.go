@@ -231,7 +231,9 @@ func (c *caller) samples(key *organizer.Client, row *organizer.Row, e *company.E
 		"previewChange.tickets": []string{"2"}, "previewChange.best": 1,
 		"postponeEvent.confirm": true, "changeVenue.confirm": true,
 		"cancelEvent.confirm": true, "mailHolders.confirm": true, "repeatDate.weeks": 1,
-		"copyShow.starts": []string{"2041-05-02 19:30"},
+		"venue": "studio", "plan": "Seated", "time_zone": "UTC", "saveSeatingPlan.type": "csv",
+		"saveSeatingPlan.data": []byte("section,row,seat\nStalls,A,1\n"),
+		"copyShow.starts":      []string{"2041-05-02 19:30"},
 	}
 	if row == organizer.GetReport.Row && key == c.keys[holdfast.RoleViewer] {
 		samples["report"] = "sales" // each report is for some roles

@@ -188,8 +188,12 @@ func (tr *trial) tryCommand(kind command.Kind) {
 				Amount:   holdfast.Money{AmountMinor: 10_00, Currency: "eur"},
 			}
 		}
-		if put, ok := cmd.(*command.PutEvent); ok { // see TestAnEditCannotReachAnotherOrganization of eventplan
-			put.Dates = nil
+		if put, ok := cmd.(*command.PutShow); ok { // see TestAnEditCannotReachAnotherOrganization of eventplan
+			put.Show = put.Show.Only(nil)
+			put.Events = nil
+		}
+		if assign, ok := cmd.(*command.AssignDates); ok { // random overrides would not fit a tenant's description
+			assign.Show = assign.Show.Only([]eventspec.Date{{Name: "another-date"}})
 		}
 		naming := func(t *tenant) command.Command {
 			tr.aimAt(t, kind.String(), kind.Roles(), cmd)
@@ -273,6 +277,9 @@ func (tr *trial) request(row *query.Row, t *tenant) any {
 			Selections: []command.SeatSelection{{Kind: command.SelectBest, Count: 1, Section: holdfast.AnySection, Tier: holdfast.AnyTier}}}
 	case *holdfast.EventFilter:
 		q.After = 0 // a cursor, which would skip the tenant's only event
+	case *query.VenueRequest:
+		q.Slug = "barn"
+		q.Plan = "Seated"
 	case *query.WishChoicesRequest:
 		q.Count = 1
 	case *query.PeriodRequest:
@@ -298,6 +305,7 @@ func (t *tenant) secrets() []string {
 		"pi_" + t.spec.Name,
 		"acct_" + t.spec.Organization,
 		"staff-owner",
+		"Barn of " + t.spec.Organization,
 		"invited@" + t.spec.Organization,
 		"hooks." + t.spec.Organization,
 	}
@@ -427,6 +435,8 @@ func (tr *trial) tryRoutes(own *tenant) {
 			"report":    {"tickets"},
 			"mail":      {objectsOf.person.Mail.String()},
 			"name":      {"shop"},
+			"venue":     {"barn"},
+			"plan":      {"Seated"},
 			"link":      {"none"},
 			"language":  {"de"},
 			"webhook":   {"wh_" + objectsOf.spec.Organization},

@@ -260,6 +260,8 @@ func (w *world) tenant(name string) *tenant {
 	t.orderCode = order.Code
 	do(&command.PutInvitation{ExpiresMs: math.MaxInt64,
 		User: holdfast.User{Organization: name, Mail: "invited@" + name + ".example", Role: holdfast.RoleViewer}})
+	do(&command.PutVenue{Organization: name, Slug: "barn", Venue: eventspec.Venue{Name: "Barn of " + name}, TimeZone: "UTC"})
+	do(&command.PutSeatingPlan{Organization: name, Slug: "barn", Plan: organization.NewSavedPlan("Seated", &t.spec)})
 	do(&command.PutWebhook{Organization: name, Secret: organization.EncryptedSecret{1},
 		Webhook: organization.Webhook{ID: "wh_" + name, URL: "https://hooks." + name + ".invalid"}})
 	do(&command.PutPaymentAccount{Keys: organization.EncryptedSecret{1}, Account: organization.PaymentAccount{

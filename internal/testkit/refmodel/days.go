@@ -81,21 +81,31 @@ func (e *modelEvent) checkDays(next, own []holdfast.SeatIndex) holdfast.Outcome 
 		return slices.Contains(next, u) || e.isTaken(u) && !slices.Contains(own, u)
 	}
 	outcome := holdfast.OK
-	for day, d := range e.spec.Days {
-		excess := e.placesOn(day, after) - int(d.Capacity)
-		heldByOthers := e.unitsWhere(func(u holdfast.SeatIndex) bool {
-			return !e.isExtra(u) && e.daysOf(u).Has(day) && e.isTaken(u) && e.units[u].state != holdfast.Sold &&
-				!slices.Contains(own, u)
-		})
-		switch {
-		case d.Capacity == 0 || excess <= 0, e.placesOn(day, after) <= e.placesOn(day, e.isTaken):
-		case excess > len(heldByOthers):
-			return holdfast.SoldOut
-		default:
-			outcome = holdfast.NotEnough
+	// First the places that are taken must fit, and then those that are taken or reserved.
+	for _, isKept := range []func(holdfast.SeatIndex) bool{func(holdfast.SeatIndex) bool { return false }, e.reservesDays} {
+		for day, d := range e.spec.Days {
+			before := e.placesOn(day, func(u holdfast.SeatIndex) bool { return e.isTaken(u) || isKept(u) })
+			needed := e.placesOn(day, func(u holdfast.SeatIndex) bool { return after(u) || isKept(u) })
+			heldByOthers := e.unitsWhere(func(u holdfast.SeatIndex) bool {
+				isHeld := e.isTaken(u) && e.units[u].state != holdfast.Sold && !slices.Contains(own, u)
+				return isHeld && !e.isExtra(u) && e.daysOf(u).Has(day) && !isKept(u)
+			})
+			switch excess := needed - int(d.Capacity); {
+			case d.Capacity == 0, excess <= 0, needed <= before:
+			case excess > len(heldByOthers):
+				return holdfast.SoldOut
+			default:
+				outcome = holdfast.NotEnough
+			}
 		}
 	}
 	return outcome
+}
+
+// reservesDays reports whether a unit keeps its places even while it is unsold.
+func (e *modelEvent) reservesDays(u holdfast.SeatIndex) bool {
+	unit := e.units[u]
+	return unit.state != holdfast.Blocked && unit.specAllocation != holdfast.Public && unit.allocation == unit.specAllocation
 }
 
 // oversells reports whether a description has fewer places on some day than are in use.

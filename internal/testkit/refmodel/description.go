@@ -78,31 +78,19 @@ func (m *model) isUnused(e *modelEvent) bool {
 
 func (m *model) putEvent(e *modelEvent, c *command.PutEvent) holdfast.Outcome {
 	switch {
-	case e == nil && len(c.Dates) == 0:
+	case e == nil:
 		return m.createEvent(c)
-	case e == nil, e.isDeleted():
+	case e.isDeleted():
 		return holdfast.EventUnknown
 	}
-	for _, date := range c.Dates {
-		if !slices.Contains(e.otherDates(), m.events[date.Event]) {
-			return holdfast.EventUnknown
-		}
-	}
-	var changes []func()
-	for _, put := range c.ForEachDate() {
-		change, outcome := m.planUpdate(m.events[put.Event], put)
-		if outcome != holdfast.OK {
-			return outcome
-		}
-		changes = append(changes, change)
-	}
-	for _, change := range changes {
+	change, outcome := m.planUpdate(e, c)
+	if change != nil {
 		change()
 	}
-	return holdfast.OK
+	return outcome
 }
 
-// planUpdate returns the change that a command without Dates makes, or why it is refused.
+// planUpdate returns the change that a command makes, or why it is refused. It is nil if nothing would change.
 func (m *model) planUpdate(e *modelEvent, c *command.PutEvent) (change func(), _ holdfast.Outcome) {
 	anew := m.isUnused(e) && len(e.spec.Removed) == 0
 	next := c.Spec.Clone()
@@ -116,7 +104,7 @@ func (m *model) planUpdate(e *modelEvent, c *command.PutEvent) (change func(), _
 	codes, lostCodes := e.codesAfter(&next, anew)
 	switch {
 	case valid && eventspec.Equal(next, e.spec):
-		return func() {}, holdfast.OK
+		return nil, holdfast.OK
 	case c.ExpectedVersion != e.version:
 		return nil, holdfast.EventChanged
 	case !valid,
@@ -426,6 +414,10 @@ func (m *model) allocate(e *modelEvent, c *command.Allocate) holdfast.Outcome {
 	if next := e.spec; reallocate(&next, moves) {
 		e.watchersReload = true
 		e.setSpec(next)
+		if e.overrides != nil { // the model does not know which seats the record has
+			e.overrides.Allocations = []eventspec.Allocation{{Name: c.Allocation}}
+		}
+		m.touchRecord(e)
 		m.specChanged(e)
 	}
 	return holdfast.OK

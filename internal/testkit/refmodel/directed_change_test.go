@@ -319,7 +319,6 @@ func (s *changeScene) chargeBackAChain() {
 		s.do(ok, x.event.id, &command.AckEffect{Effect: x.id, Result: holdfast.EffectDone, Amount: s.money(x.amount)})
 	}
 	s.do(ok, 1, &command.SetSale{State: holdfast.SaleClosed})
-	s.do(holdfast.EventNotMovable, 1, &command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: 4})
 	s.do(holdfast.EventNotFinished, 1, &command.OffloadEvent{})
 	s.do(ok, 2, &command.SetSale{State: holdfast.SaleClosed})
 	s.do(ok, 1, &command.OffloadEvent{})

@@ -14,6 +14,8 @@ import (
 type modelEvent struct {
 	id             holdfast.EventID
 	firstDate      holdfast.EventID // of its show; 0 if it is the first itself
+	overrides      *eventspec.Date  // nil unless it follows record
+	record         modelRecord
 	season         holdfast.EventID // the same for dates that have been on sale together
 	shard          *model           // where it is or, during a move, where it last was
 	parcel         *parcel          // of its latest move

@@ -37,6 +37,9 @@ func drawFestival(t *dice) eventspec.Spec {
 		s.Tiers = append(s.Tiers, eventspec.Tier{Name: name, PriceMinor: 5000, Days: days})
 		s.Sections = append(s.Sections, eventspec.Section{Name: name, Tier: eventspec.TierOf(holdfast.TierIndex(i)), Capacity: 8})
 	}
+	if often(t, "sponsor", 1, 2) {
+		s.Allocations = []eventspec.Allocation{{Name: "sponsor", Spans: []eventspec.Span{{Section: festivalKinds - 1, First: 6, Last: 7}}}}
+	}
 	s.AddExtra("camping", 1000, 4, 2)
 	s.Tiers[festivalKinds].Days = one[holdfast.DaySet](t, "nights", 0, 0b011)
 	s.Tiers[festivalKinds].Entrances = 0b10
@@ -44,23 +47,26 @@ func drawFestival(t *dice) eventspec.Spec {
 	return s
 }
 
-// observeDays checks the event's free places against the model, and then takes them out of the comparison.
+// observeDays checks the event's availability against the model.
 func observeDays(t *dice, e *modelEvent, got, want *view.Event) {
 	isFree := func(u holdfast.SeatIndex) bool { return e.units[u].state == holdfast.Free }
-	must(t, "free places", got.Total.Free, len(filter(e.sellable(), isFree)))
+	canSell := func(u holdfast.SeatIndex) bool { return isFree(u) && !e.daysAreOver(u) }
+	var reserved []holdfast.SeatIndex
+	for _, u := range filter(filter(e.placesInOrder(), canSell), e.reservesDays) {
+		if e.checkDays(append(reserved, u), nil) == holdfast.OK {
+			reserved = append(reserved, u)
+		}
+	}
+	must(t, "free places", got.Available.Total.Tickets, len(filter(e.sellable(), canSell))+len(reserved))
 	for tier := range holdfast.TierIndex(min(festivalKinds, len(e.spec.Tiers))) {
 		var bought []holdfast.SeatIndex
 		for _, u := range filter(e.placesInOrder(), isFree) {
-			if e.units[u].tier == tier && e.checkDays(append(bought, u), nil) == holdfast.OK {
+			if e.units[u].tier == tier && canSell(u) && e.checkDays(append(bought, u), nil) == holdfast.OK {
 				bought = append(bought, u)
 			}
 		}
-		must(t, "free places of a kind", got.Tiers[tier].Free, len(bought))
-		want.Tiers[tier].Free = len(bought)
-		want.Sections[tier].Free = len(bought)
+		must(t, "free places of a kind", got.Available.Tiers[tier].Tickets, len(bought))
 	}
-	want.Total.Free = got.Total.Free
-	want.Allocations[holdfast.Public].Free = got.Total.Free
 	want.Stock = got.Stock
 }
 
@@ -155,7 +161,7 @@ func tourRun(t *dice) (soldElsewhere int) {
 			state := one(t, "state", holdfast.SalePaused, holdfast.SalePaused, holdfast.SaleClosed)
 			d.send(t, &command.SetSale{Header: d.header(e.id), State: state})
 		case "edit":
-			d.send(t, d.editOfAllDates(t, e))
+			d.send(t, d.putShow(t, d.header(e.id), e))
 		case "restore":
 			d.restore(t)
 		default:
@@ -171,13 +177,31 @@ func tourRun(t *dice) (soldElsewhere int) {
 	return soldElsewhere
 }
 
-// editOfAllDates gives the show another title. One of the dates may have an old version, or need a confirmation.
-func (d *driver) editOfAllDates(t *dice, e *modelEvent) command.Command {
-	c := &command.PutEvent{Header: d.header(e.id), ExpectedVersion: e.version, Spec: e.spec.Clone(), Confirm: often(t, "confirm", 1, 2)}
-	c.Spec.Title = fmt.Sprint("Tour ", e.version)
-	for _, date := range e.otherDates() {
-		version := date.version - one[uint32](t, "versions behind", 0, 0, 0, 1)
-		c.Dates = append(c.Dates, command.DateUpdate{Event: date.id, ExpectedVersion: version, Date: c.Spec.DateOf(&date.spec)})
+// putShow gives the show another title, and some dates their own price or venue. The record or a date may have an old
+// version, and a change may need a confirmation.
+func (d *driver) putShow(t *dice, h command.Header, e *modelEvent) command.Command {
+	behind := func() uint32 { return one[uint32](t, "versions behind", 0, 0, 0, 0, 0, 1) }
+	c := &command.PutShow{Header: h, ExpectedVersion: e.shard.record(e).version - behind(), Confirm: often(t, "confirm", 2, 3)}
+	c.Show.Spec = e.spec.Clone()
+	c.Show.Spec.Title = one(t, "title", e.spec.Title, fmt.Sprint("Tour ", e.version))
+	for _, date := range append(e.otherDates(), e) {
+		if date.overrides != nil && len(date.overrides.Allocations) > 0 { // so that the record certainly changes
+			c.Show.Spec.Title = fmt.Sprint("Record ", date.record.version)
+		}
+		if !slices.EqualFunc(date.spec.Tiers, e.spec.Tiers, func(a, b eventspec.Tier) bool { return a.Name == b.Name }) {
+			return d.putEvent(t, h, e) // the model matches tiers by their places
+		}
+		own := &date.spec.Details
+		next := eventspec.Date{Name: date.spec.Name, Doors: own.Doors, Starts: own.Starts, Ends: own.Ends,
+			Venue: one(t, "venue", own.Venue, own.Venue, eventspec.Venue{}, eventspec.Venue{Name: "Barn", City: "Leeds"})}
+		if len(e.spec.Tiers) > 0 && often(t, "own price", 1, 4) {
+			next.Prices = []eventspec.TierPrice{{Tier: e.spec.Tiers[0].Name, PriceMinor: 7000}}
+		}
+		c.Show.Dates = append(c.Show.Dates, next)
+		c.Events = append(c.Events, command.DateEvent{Event: date.id, ExpectedVersion: date.version - behind()})
+	}
+	if c.Validate() != nil || len(c.Show.Event(&c.Show.Dates[0]).Tiers) < len(e.spec.Tiers) { // the model only drops the last tiers
+		return d.putEvent(t, h, e)
 	}
 	return c
 }

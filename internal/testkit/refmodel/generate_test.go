@@ -130,6 +130,7 @@ var generators = []generator{
 	{command.KindFor[command.DecideGroup](), "orders", 1, (*driver).decideGroup},
 
 	{command.KindFor[command.PutEvent](), "event", 8, (*driver).putEvent},
+	{command.KindFor[command.PutShow](), "event", 2, (*driver).putShow},
 	{command.KindFor[command.PublishEvent](), "event", 1, (*driver).publishEvent},
 	{command.KindFor[command.PostponeEvent](), "event", 3, (*driver).postponeEvent},
 	{command.KindFor[command.ChangeVenue](), "event", 1, (*driver).changeVenue},
@@ -250,7 +251,7 @@ func (d *driver) moveEvent(t *dice, h command.Header, e *modelEvent) command.Com
 		c.To = last.to
 	}
 	switch {
-	case h.Event != e.id:
+	case h.Event != e.id, e.hasOtherDates():
 		c.Event = unknownEvent
 		c.Step = command.MoveExport
 		c.MoveNumber = 1
@@ -263,6 +264,10 @@ func (d *driver) moveEvent(t *dice, h command.Header, e *modelEvent) command.Com
 		c.Data = slices.Repeat([]byte{0xAA}, 3)
 	}
 	return c
+}
+
+func (e *modelEvent) hasOtherDates() bool {
+	return len(e.shard.datesOf(e))+len(e.shard.coldDatesOf(e)) > 1
 }
 
 // newName returns a name that no other section or row has.

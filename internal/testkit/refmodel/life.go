@@ -143,6 +143,7 @@ func (m *model) postponeEvent(e *modelEvent, c *command.PostponeEvent) holdfast.
 	next.Postponed.RefundUntilMs = until
 	e.postponements = append(filter(e.postponements, func(p modelPostponement) bool { return p.untilMs > m.wallMs }), p)
 	e.spec = next
+	m.touchRecord(e)
 	m.specChanged(e)
 	return holdfast.OK
 }
@@ -189,6 +190,10 @@ func (m *model) changeVenue(e *modelEvent, c *command.ChangeVenue) holdfast.Outc
 		return holdfast.ConfirmationRequired
 	}
 	e.spec = next
+	if e.overrides != nil {
+		e.overrides.Venue = c.Venue
+	}
+	m.touchRecord(e)
 	e.tellBuyers(notices...)
 	m.specChanged(e)
 	return holdfast.OK
@@ -220,6 +225,8 @@ func (m *model) deleteEvent(e *modelEvent, _ *command.DeleteEvent) holdfast.Outc
 	case !m.isUnused(e) || e.isVisible():
 		return holdfast.EventConflict
 	}
+	m.touchRecord(e)
+	e.overrides = nil
 	next := e.spec.Deleted()
 	e.codes, _ = e.codesAfter(&next, true)
 	e.sale = holdfast.SaleClosed

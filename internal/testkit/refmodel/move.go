@@ -57,12 +57,12 @@ func (m *model) moveEvent(e *modelEvent, c *command.MoveEvent) holdfast.Outcome 
 	return holdfast.EventChanged
 }
 
+// export does not know shows with several dates, which migrate together. Package fsm tests those.
 func (m *model) export(e *modelEvent, c *command.MoveEvent) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
-	case e.sale == holdfast.SaleOpen, slices.ContainsFunc(e.effects, isRefund), e.keepsEntrants(),
-		len(m.datesOf(e))+len(m.coldDatesOf(e)) > 1:
+	case e.sale == holdfast.SaleOpen, slices.ContainsFunc(e.effects, isRefund), e.keepsEntrants():
 		return holdfast.EventNotMovable
 	case m.suspended:
 		return holdfast.PaymentsPaused

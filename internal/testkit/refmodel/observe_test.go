@@ -125,7 +125,11 @@ func (d *driver) observeEvent(t *dice, m *fsm.Machine, stateView *fsm.StateView,
 	}
 	if e.limitsDays() {
 		observeDays(t, e, &got, &want)
+	} else if len(e.spec.Days) == 0 {
+		must(t, "available", got.Available.Total.Tickets, want.Total.Free)
 	}
+	got.Available = eventspec.Availability{}
+	got.AvailableByAllocation = nil
 	must(t, "event", got, want)
 	must(t, "revision", revision, e.revision)
 	must(t, "seats", states, e.states())

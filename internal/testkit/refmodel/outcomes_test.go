@@ -84,6 +84,7 @@ var possibleOutcomes = map[string]string{
 	"withdraw_return":  ofTicket + "event_paused event_closed buyer_over_limit seat_taken",
 
 	"put_event":      ofEvent + "event_changed event_conflict events_full confirmation_required",
+	"put_show":       ofEvent + "event_changed event_conflict confirmation_required",
 	"publish_event":  ofEvent + "event_conflict event_invalid",
 	"postpone_event": ofEvent + "event_changed event_conflict event_invalid confirmation_required",
 	"mail_holders":   ofEvent + "event_conflict confirmation_required",
@@ -128,7 +129,8 @@ var possibleOutcomes = map[string]string{
 // notOfAShard lists the outcomes that only the directory or a leader gives.
 var notOfAShard = []holdfast.Outcome{
 	holdfast.KeysFull, holdfast.UsersFull, holdfast.NotAnOwner, holdfast.ProfileChanged, holdfast.InvitationUnknown,
-	holdfast.WebhookUnknown, holdfast.NameTaken, holdfast.OrganizationFull, holdfast.UpgradePending,
+	holdfast.WebhookUnknown, holdfast.VenueUnknown,
+	holdfast.NameTaken, holdfast.OrganizationFull, holdfast.UpgradePending,
 }
 
 // beyondTheModel lists the outcomes that need a far larger hall than the model can search. So the machine must never give

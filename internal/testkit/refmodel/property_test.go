@@ -493,7 +493,7 @@ func (d *driver) continueMove(t *dice, e *modelEvent) {
 	c := &command.MoveEvent{Step: command.MoveExport, MoveNumber: home.moves[e.id].number, To: away.shard}
 	at := home
 	switch received := away.moves[e.id]; {
-	case home.cold[e.id] != nil:
+	case home.cold[e.id] != nil, e.hasOtherDates():
 		return
 	case home.events[e.id] != nil && received.parcel != nil:
 		at = away

@@ -23,6 +23,12 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 			r.Shard = m.shard
 			r.Version = e.version
 		}
+	case *command.PutShow:
+		if e != nil {
+			r.Event = e.id
+			r.Shard = m.shard
+			r.Version = m.record(e).version
+		}
 	case *command.AckEffect:
 		r.Effect = c.Effect
 	case *command.RetryEffect:

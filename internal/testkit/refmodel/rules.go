@@ -55,6 +55,7 @@ var ruleOf = byKind(
 	forEvent((*model).withdrawReturn),
 
 	forShard((*model).putEvent),
+	forLiveEvent((*model).putShow),
 	forLiveEvent((*model).publishEvent),
 	forLiveEvent((*model).postponeEvent),
 	forLiveEvent((*model).changeVenue),

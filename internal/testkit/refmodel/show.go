@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
@@ -63,6 +64,10 @@ func (m *model) needsColdDates(e *modelEvent, c command.Command) bool {
 	if e == nil || len(m.coldDatesOf(e)) == 0 {
 		return false
 	}
+	switch c.(type) {
+	case *command.PutShow, *command.MoveEvent:
+		return true
+	}
 	hasLinks := slices.ContainsFunc(e.orders, func(h *modelHold) bool {
 		return slices.ContainsFunc(h.order.linked, func(other *modelHold) bool { return other.event != e })
 	})
@@ -76,4 +81,79 @@ func (m *model) refundResalesOfShow(e *modelEvent) {
 			m.refundResales(date)
 		}
 	}
+}
+
+// modelRecord is what the dates of a show share. The model does not know shows whose next record lacks something to which
+// the overrides of an unlisted date refer.
+type modelRecord struct {
+	version uint32
+	spec    eventspec.Spec
+}
+
+// record returns the newest record that a date of the event's show has in memory. Its version is 0 if there is none.
+func (m *model) record(e *modelEvent) (newest modelRecord) {
+	for _, date := range m.datesOf(e) {
+		if date.overrides != nil && date.record.version > newest.version {
+			newest = date.record
+		}
+	}
+	return newest
+}
+
+func (m *model) setRecord(e *modelEvent, r modelRecord) {
+	for _, date := range m.datesOf(e) {
+		date.record = r
+	}
+}
+
+// touchRecord gives the record a new version, if the event follows it.
+func (m *model) touchRecord(e *modelEvent) {
+	if e.overrides != nil {
+		r := m.record(e)
+		r.version++
+		m.setRecord(e, r)
+	}
+}
+
+// putShow changes all listed dates or none: see "Shows" in docs/reference/rules.md.
+func (m *model) putShow(e *modelEvent, c *command.PutShow) holdfast.Outcome {
+	for _, listed := range c.Events {
+		if !slices.Contains(m.datesOf(e), m.events[listed.Event]) {
+			return holdfast.EventUnknown
+		}
+	}
+	old := m.record(e)
+	if c.Show.Spec.ShowKey() != e.spec.ShowKey() || len(c.Events) == 0 && old.version == 0 {
+		return holdfast.EventConflict
+	}
+	same := old.version != 0 && eventspec.SameShared(old.spec, c.Show.Spec)
+	var changes []func()
+	refusal := holdfast.OK
+	for i, put := range c.ForEachDate() {
+		date := m.events[put.Event]
+		d := c.Show.Dates[i]
+		overrides := &eventspec.Date{Venue: d.Venue, TimeZone: d.TimeZone, Prices: d.Prices}
+		change, outcome := m.planUpdate(date, put)
+		same = same && change == nil && outcome == holdfast.OK && eventspec.Equal(date.overrides, overrides)
+		if refusal == holdfast.OK || refusal == holdfast.ConfirmationRequired && outcome != holdfast.OK {
+			refusal = outcome
+		}
+		changes = append(changes, func() { date.overrides = overrides })
+		if change != nil {
+			changes = append(changes, change)
+		}
+	}
+	switch {
+	case same:
+		return holdfast.OK
+	case c.ExpectedVersion != old.version:
+		return holdfast.EventChanged
+	case refusal != holdfast.OK:
+		return refusal
+	}
+	m.setRecord(e, modelRecord{max(old.version, e.version) + 1, c.Show.Spec})
+	for _, change := range changes {
+		change()
+	}
+	return holdfast.OK
 }

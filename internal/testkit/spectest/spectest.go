@@ -112,6 +112,7 @@ func Any(t *rapid.T) eventspec.Spec {
 			RefundUntilMs: rapid.Int64Range(0, eventspec.InstantMsMax).Draw(t, "refunds"),
 		}
 	}
+	s.HideStock = rapid.Bool().Draw(t, "hidden stock")
 	days(t, &s)
 	return s
 }
@@ -202,6 +203,11 @@ func days(t *rapid.T, s *eventspec.Spec) {
 	if !s.HasSeats() {
 		s.Days[0].Capacity = rapid.Uint32Max(99).Draw(t, "places of the day")
 	}
+	if rapid.Bool().Draw(t, "changed days") {
+		s.Days[0].FirstName = "Opening"
+		s.CalledOff = []eventspec.Day{{Name: "Thursday", Starts: d.Starts, Ends: d.Ends}}
+	}
+	s.Sections[0].FollowsDays = s.Sections[0].General()
 	s.Entrances = []string{"North"}
 	last := &s.Tiers[len(s.Tiers)-1]
 	if !last.Removed {
@@ -257,6 +263,7 @@ func anyPlan(t *rapid.T, row eventspec.Row, tier *rapid.Generator[holdfast.TierI
 	seats := row.SeatList()
 	for i := range seats {
 		seats[i].Label += rapid.SampledFrom([]string{"", "", "A"}).Draw(t, "suffix")
+		seats[i].RestrictedView = rapid.IntRange(0, 9).Draw(t, "view") == 0
 		seats[i].Aisle = i > 0 && rapid.IntRange(0, 9).Draw(t, "aisle") == 0
 		if rapid.IntRange(0, 9).Draw(t, "seat tier") == 0 {
 			seats[i].Tier = eventspec.TierOf(tier.Draw(t, "seat tier"))

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/orders"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/present"
@@ -63,7 +64,9 @@ func (s *Service) datesToExchangeFor(r *server.Request) (options []page.Option, 
 	dates, err := s.cfg.Checkout.Client.Dates(r.Context(), r.Event.Settings(), client.AllowStale())
 	for _, date := range dates {
 		if date.ID == r.Event.Ref.ID || date.Sale == holdfast.SaleOpen && date.Spec.Exchanges.Enabled {
-			text := eventinfo.When(&date.Spec, r.Language()) + " · " + date.Spec.Details.Venue.Name
+			l := r.Language()
+			from, _ := present.PriceRange(&date, eventcache.OfferedTiers(&date.Spec))
+			text := eventinfo.WhenAndWhere(&date.Spec, l) + " · " + l.Text("from {price}", "price", l.Money(from))
 			options = append(options, page.Option{Value: date.Name, Text: strings.Trim(text, " ·")})
 		}
 	}

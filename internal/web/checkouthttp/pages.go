@@ -174,7 +174,7 @@ func (s *Service) checkoutForm(p *server.PageRequest) error {
 	}
 	body.Seats, body.TotalMinor = shownInForm(p)
 	h, changed, err := s.changePriceTypes(p, h)
-	if extras := changedExtras(p, h.Seats); err == nil && len(extras) > 0 {
+	if extras := present.ChangedExtras(p, p.PostForm, h.Seats); err == nil && len(extras) > 0 {
 		h, err = s.cfg.Shop.SetExtras(p, h, extras)
 		changed = true
 	}
@@ -237,17 +237,6 @@ func shownInForm(p *server.PageRequest) (seats []holdfast.SeatIndex, totalMinor 
 		totalMinor = &total
 	}
 	return seats, totalMinor
-}
-
-// changedExtras returns the new quantity of each extra, such as parking, that the buyer changed in the checkout form.
-func changedExtras(p *server.PageRequest, units []holdfast.SeatIndex) map[string]int {
-	changed := map[string]int{}
-	for _, extra := range present.Extras(p, units) {
-		if count, err := strconv.Atoi(p.PostFormValue(extra.Field)); err == nil && count != extra.Count {
-			changed[extra.Name] = count
-		}
-	}
-	return changed
 }
 
 // questions returns the fields for the event's questions, with what the buyer has entered so far.

@@ -106,6 +106,7 @@ var staffOutcomes = []holdfast.Outcome{
 	holdfast.UpgradePending, holdfast.EventMoved, holdfast.EventNotMovable, holdfast.EventOffloaded,
 	holdfast.EventNotFinished, holdfast.EventConflict, holdfast.EventsFull, holdfast.PicturesFull, holdfast.UsersFull,
 	holdfast.NotAnOwner, holdfast.ProfileChanged, holdfast.InvitationUnknown, holdfast.WebhookUnknown,
+	holdfast.VenueUnknown,
 	holdfast.NameTaken, holdfast.OrganizationFull, holdfast.KeysFull, holdfast.CodesFull, holdfast.AmountMismatch,
 	holdfast.PaymentReused, holdfast.QueueConflict, holdfast.BeaconPending, holdfast.BeaconInvalid,
 	holdfast.PaymentAccountMismatch, holdfast.PaymentUnknown, holdfast.PaymentInUse, holdfast.InvoiceRefused,

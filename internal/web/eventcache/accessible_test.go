@@ -53,7 +53,7 @@ func TestAccessibleSeatsCountAsFreeOnceReleased(t *testing.T) {
 		e := newEvent(event, time.Hour, noon)
 		e.apply(holdfast.Changes{Revision: 10, Full: true, States: c.states}, noon)
 		v := e.View(noon)
-		if got := []int{v.Sections[0].Free, v.Sections[1].Free, v.Stock.Free}; !slices.Equal(got, c.want) {
+		if got := []int{v.Sections[0].Free, v.Sections[1].Free, v.AvailableTickets()}; !slices.Equal(got, c.want) {
 			t.Errorf("release %d, seats %v: %v are free, want %v", c.release, c.states, got, c.want)
 		}
 	}

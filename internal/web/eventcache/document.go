@@ -12,17 +12,20 @@ import (
 // second they may send in total.
 func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.StatusDocument {
 	d := queue.StatusDocument{
-		Screen:     "before_draw",
-		SaleState:  v.Sale.String(),
-		Leaderless: v.Leaderless,
-		FreeSeats:  v.Stock.Free,
-		HeldSeats:  v.Stock.Held + v.Stock.Paying,
-		Tiers:      make([]queue.TierStock, len(v.Tiers)),
+		Screen:      "before_draw",
+		SaleState:   v.Sale.String(),
+		Leaderless:  v.Leaderless,
+		FreeSeats:   v.estimate(v.AvailableTickets()),
+		HeldSeats:   v.estimate(v.Stock.Held + v.Stock.Paying),
+		StockHidden: v.Event.Spec.HideStock,
+		Tiers:       make([]queue.TierStock, len(v.Tiers)),
 	}
 	for i := range v.Tiers {
+		free, isExact := v.Disclose(v.Available.Tiers[i].Tickets)
 		d.Tiers[i] = queue.TierStock{
 			PriceMinor: v.Event.FullPrice(holdfast.TierIndex(i), 0).AmountMinor,
-			Free:       v.Tiers[i].Free,
+			Free:       free,
+			OrMore:     !isExact,
 		}
 	}
 	if q := v.Queue; q != nil {
@@ -52,9 +55,19 @@ func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.Stat
 	return d
 }
 
+// estimate rounds a number of tickets to one significant digit if the event hides its stock. That is enough to tell waiting
+// visitors their chances.
+func (v *View) estimate(tickets int) int {
+	unit := 1
+	for v.Event.Spec.HideStock && tickets >= 10*unit {
+		unit *= 10
+	}
+	return (tickets + unit/2) / unit * unit
+}
+
 // NoneLeft reports whether the event is known to have no seat on sale now that is free, held or being paid for.
 func (v *View) NoneLeft() bool {
-	return v.SeatsKnown && v.Stock.Free+v.Stock.Held+v.Stock.Paying == 0 && v.Event.Spec.Units() > 0
+	return v.SeatsKnown && v.AvailableTickets()+v.Stock.Held+v.Stock.Paying == 0 && v.Event.Spec.Units() > 0
 }
 
 // SoldOut reports whether no seat is left, and no more will go on sale.

@@ -57,6 +57,7 @@ type Event struct {
 	countsBySection []holdfast.Counts
 	countsByTier    []holdfast.Counts
 	takenByTier     []int // held, in payment or sold, in any allocation
+	reservedByTier  []int // free, in an allocation that is not on public sale
 	accessible      accessibleCounts
 
 	clock         holdfast.Clock   // the shard's hold clock in its last message
@@ -314,24 +315,47 @@ func (e *Event) apply(update holdfast.Changes, now time.Time) {
 		return
 	}
 	g := e.settings.Load().geometry
+	changes := e.applySeats(g, &update)
+	e.revision = update.Revision
+	if len(changes.Seats) > 0 || changed {
+		e.recent.add(changes)
+		e.wake()
+	}
+}
+
+// applySeats stores the new states of seats, and returns what visitors see of that. The caller must hold e.mu.
+func (e *Event) applySeats(g *Geometry, update *holdfast.Changes) Changes {
 	changes := Changes{
 		Revision: update.Revision,
-		Seats:    update.Seats,
-		States:   make([]holdfast.SeatState, len(update.Seats)),
+		Seats:    make([]holdfast.SeatIndex, 0, len(update.Seats)),
+		States:   make([]holdfast.SeatState, 0, len(update.Seats)),
 	}
+	add := func(seat holdfast.SeatIndex, state holdfast.SeatState) {
+		changes.Seats = append(changes.Seats, seat)
+		changes.States = append(changes.States, state)
+	}
+	freeBefore := map[holdfast.SectionIndex]int{} // of the sections whose stock is hidden
 	for i, seat := range update.Seats {
-		changes.States[i] = g.publicState(seat, update.SeatStates[i])
+		section, isHidden := g.hiddenSection(seat)
+		if _, seen := freeBefore[section]; isHidden && !seen {
+			freeBefore[section] = e.countsBySection[section].Free
+		} else if !isHidden {
+			add(seat, g.publicState(seat, update.SeatStates[i]))
+		}
 		if int(seat) < len(e.seatStates) {
 			e.addToCounts(g, seat, e.seatStates[seat], -1)
 			e.seatStates[seat] = update.SeatStates[i]
 			e.addToCounts(g, seat, e.seatStates[seat], 1)
 		}
 	}
-	e.revision = update.Revision
-	if len(changes.Seats) > 0 || changed {
-		e.recent.add(changes)
-		e.wake()
+	for section, before := range freeBefore {
+		for i, unit := range g.placeholders[section] {
+			if state := placeholderState(i, e.countsBySection[section].Free); state != placeholderState(i, before) {
+				add(unit, state)
+			}
+		}
 	}
+	return changes
 }
 
 // applyQueue stores the state of the queue, and reports whether it has changed. The caller must hold e.mu.
@@ -357,7 +381,7 @@ func (e *Event) waitReason(update holdfast.Changes) queue.WaitReason {
 		if update.Queue.Units.Free == 0 {
 			return queue.WaitForFreeSeats
 		}
-	case e.seatStates != nil && e.ticketStock(e.countsByTier).Free == 0:
+	case e.seatStates != nil && e.ticketCounts(e.countsByTier).Free == 0:
 		return queue.WaitForFreeSeats
 	}
 	return queue.WaitNormal
@@ -375,6 +399,7 @@ func (e *Event) recount() {
 	e.countsBySection = make([]holdfast.Counts, len(s.Spec.Sections))
 	e.countsByTier = make([]holdfast.Counts, len(s.Spec.Tiers))
 	e.takenByTier = make([]int, len(s.Spec.Tiers))
+	e.reservedByTier = make([]int, len(s.Spec.Tiers))
 	e.accessible = newAccessibleCounts(&s.Spec)
 	for seat, state := range e.seatStates {
 		e.addToCounts(s.geometry, holdfast.SeatIndex(seat), state, 1)
@@ -389,6 +414,9 @@ func (e *Event) addToCounts(g *Geometry, seat holdfast.SeatIndex, state holdfast
 	}
 	if state != holdfast.Free && state != holdfast.Blocked {
 		e.takenByTier[tier] += delta
+	}
+	if state == holdfast.Free && g.keptBack != nil && g.keptBack[seat] {
+		e.reservedByTier[tier] += delta
 	}
 	e.accessible.add(g, seat, state, delta)
 	if state = g.publicState(seat, state); g.isAccessible(seat) && state != holdfast.Sold {

@@ -99,7 +99,7 @@ func TestViewCountsPublicSeats(t *testing.T) {
 		noon,
 	)
 	v := b.View(noon)
-	if v.Stock != (Stock{Free: 42, Held: 1, Sold: 1}) || v.Sections[0].Free != 16 || v.Sections[0].Blocked != 2 ||
+	if v.Stock != (Stock{Held: 1, Sold: 1}) || v.AvailableTickets() != 42 || v.Sections[0].Free != 16 || v.Sections[0].Blocked != 2 ||
 		v.Tiers[1].Free != 26 ||
 		v.Tiers[0].Sold != 1 {
 		t.Errorf("%+v, %+v, %+v", v.Stock, v.Sections, v.Tiers)

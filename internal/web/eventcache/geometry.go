@@ -21,12 +21,17 @@ type Geometry struct {
 	Document *httpcache.Body
 	ETag     string
 	Plan     *floorplan.Plan
+	// Offered has the tiers of tickets that some seat has. A date of a show can have tiers that only other dates' plans use.
+	Offered holdfast.TierSet
 
 	section    []uint16 // the section of each seat
 	tier       []uint8  // the tier of each seat
 	restricted []bool   // true for each seat that is not on public sale; nil if there are none
 	keptBack   []bool   // true for each seat of an allocation that is not on public sale; nil if there is no allocation
 	accessible []bool   // true for each wheelchair space or companion seat; nil if there are none
+	// placeholders has the first units of each general-admission section, if the event hides its stock. Visitors see as many
+	// of them free as the section has free units, and all its other units sold.
+	placeholders map[holdfast.SectionIndex][]holdfast.SeatIndex
 }
 
 // MapDocument is the JSON form of an event's seat map. To keep it small, a row with consecutive seat indexes is stored
@@ -84,7 +89,7 @@ type Tier struct {
 	Description string `json:"description,omitempty"` // one line, in the organizer's words
 	// The full price: what an order of one ticket costs, with all fees and tax.
 	PriceMinor int64 `json:"price_minor"`
-	// About how many seats are free; omitted from the static seat map.
+	// About how many tickets are available, up to seats_per_hold if the stock is hidden; omitted from the static seat map.
 	Free *int `json:"free,omitempty"`
 	// No seats but an extra, such as parking: ask for it by name in extras; the same goes for its section.
 	Extra    bool  `json:"extra,omitempty"`
@@ -131,7 +136,7 @@ type Section struct {
 	Tier    int       `json:"tier"`
 	General bool      `json:"general"` // general admission: the section has no numbered seats
 	Free    *int      `json:"free,omitempty"`
-	Total   int       `json:"total"`
+	Total   int       `json:"total,omitempty"` // omitted from an event whose stock is hidden, but not from its map
 	Rows    []Row     `json:"rows,omitempty"`
 	Runs    []SeatRun `json:"runs,omitempty"` // general-admission sections only
 	Area              // only in the map, and not for extras or removed sections
@@ -154,9 +159,12 @@ type Row struct {
 	Labels []string `json:"labels,omitempty"` // one label per seat
 	Tiers  []int    `json:"tiers,omitempty"`  // one tier per seat, if the row mixes tiers
 	// Positions of the seats that follow an aisle, from 0.
-	Aisles      []int `json:"aisles,omitempty"`
-	Wheelchairs []int `json:"wheelchairs,omitempty"` // positions of the wheelchair spaces
-	Companions  []int `json:"companions,omitempty"`  // positions of the seats for companions
+	Aisles         []int `json:"aisles,omitempty"`
+	Wheelchairs    []int `json:"wheelchairs,omitempty"`     // positions of the wheelchair spaces
+	Companions     []int `json:"companions,omitempty"`      // positions of the seats for companions
+	RestrictedView []int `json:"restricted_view,omitempty"` // positions of the seats with a restricted view
+	// The label says what the row is, such as "Table 7": show it without the word "row".
+	Named bool `json:"named,omitempty"`
 	// Position, x and y of the first seat, the last seat, and some between. The others are evenly spaced between these.
 	Course [][3]int `json:"course"`
 }
@@ -168,6 +176,7 @@ func newRow(row *floorplan.Row, sectionTier holdfast.TierIndex) Row {
 		Seats:       int(row.Seats),
 		FirstNumber: int(row.First),
 		Tier:        int(row.Tier.Or(sectionTier)),
+		Named:       eventspec.SeatName{Row: row.Label}.RowNamesItself(),
 	}
 	for i, seat := range row.Indexes {
 		if seat != out.First+holdfast.SeatIndex(i) {
@@ -191,6 +200,9 @@ func newRow(row *floorplan.Row, sectionTier holdfast.TierIndex) Row {
 		out.Labels = append(out.Labels, s.Label)
 		if s.Aisle {
 			out.Aisles = append(out.Aisles, i)
+		}
+		if s.RestrictedView {
+			out.RestrictedView = append(out.RestrictedView, i)
 		}
 		switch s.Access {
 		case eventspec.WheelchairSpace:
@@ -217,6 +229,9 @@ func NewGeometry(event view.Event, nowMs int64) *Geometry {
 		ETag:    fmt.Sprintf(`"v%d.%x"`, event.Version, priceHash(event.Prices)),
 	}
 	g.Plan = floorplan.New(spec, event.Layout)
+	g.Offered = OfferedTiers(spec)
+	g.placeholders = map[holdfast.SectionIndex][]holdfast.SeatIndex{}
+	placeholdersMax := stockShownMax(spec)
 	out := MapDocument{Event: spec.Name, Version: event.Version, Units: units, Currency: string(spec.Currency),
 		Tiers: Tiers(&event), Schematic: g.Plan.Schematic}
 	for i, drawn := range g.Plan.Sections {
@@ -243,6 +258,9 @@ func NewGeometry(event view.Event, nowMs int64) *Geometry {
 		g.section[unit] = uint16(location.Section)
 		g.tier[unit] = uint8(spec.TierAt(location))
 		if section := &out.Sections[location.Section]; section.General {
+			if section.Total < placeholdersMax {
+				g.placeholders[location.Section] = append(g.placeholders[location.Section], unit)
+			}
 			section.Total++
 			n := len(section.Runs)
 			if n > 0 &&
@@ -257,6 +275,31 @@ func NewGeometry(event view.Event, nowMs int64) *Geometry {
 	document, _ := json.Marshal(out) // cannot fail: plain structs of text and numbers
 	g.Document = httpcache.NewBody(document)
 	return g
+}
+
+// OfferedTiers computes Geometry.Offered.
+func OfferedTiers(spec *eventspec.Spec) (offered holdfast.TierSet) {
+	used := spec.UsedTiers()
+	for i, t := range spec.Tiers {
+		if tier := holdfast.TierIndex(i); used.Has(tier) && !t.Extra && !t.Removed {
+			offered = offered.With(tier)
+		}
+	}
+	return offered
+}
+
+// hiddenSection returns a unit's section, and whether visitors see placeholders instead of its units.
+func (g *Geometry) hiddenSection(unit holdfast.SeatIndex) (_ holdfast.SectionIndex, isHidden bool) {
+	section, _, ok := g.SectionAndTier(unit)
+	return section, ok && len(g.placeholders) > 0 && g.placeholders[section] != nil
+}
+
+// placeholderState returns the state of a section's i-th placeholder.
+func placeholderState(i, free int) holdfast.SeatState {
+	if i < free {
+		return holdfast.Free
+	}
+	return holdfast.Sold
 }
 
 // priceHash returns a hash that changes when the prices do. The event's version number cannot serve this purpose,
@@ -335,15 +378,28 @@ const stateChars = "01234"
 type SeatsDocument struct {
 	Revision holdfast.Revision `json:"revision"`
 	Sale     string            `json:"sale" jsonschema_extras:"enumOf=SaleState"`
-	// One character for each seat: 0 free, 1 held, 2 in payment, 3 sold, 4 blocked.
+	// One character for each seat: 0 free, 1 held, 2 in payment, 3 sold, 4 blocked. If the stock is hidden, a
+	// general-admission section has at most seats_per_hold free units, which stand for any of its units.
 	States string `json:"states" jsonschema:"pattern=^[0-4]*$"`
 }
 
 // seatsJSON returns the SeatsDocument for the given states.
-func (g *Geometry) seatsJSON(revision holdfast.Revision, sale holdfast.SaleState, states []holdfast.SeatState) []byte {
+func (g *Geometry) seatsJSON(revision holdfast.Revision, sale holdfast.SaleState, states []holdfast.SeatState,
+	bySection []holdfast.Counts) []byte {
 	digits := make([]byte, len(states))
 	for unit, state := range states {
-		digits[unit] = stateChars[min(int(g.publicState(holdfast.SeatIndex(unit), state)), len(stateChars)-1)]
+		state = g.publicState(holdfast.SeatIndex(unit), state)
+		if _, isHidden := g.hiddenSection(holdfast.SeatIndex(unit)); isHidden {
+			state = holdfast.Sold
+		}
+		digits[unit] = stateChars[min(int(state), len(stateChars)-1)]
+	}
+	for section, units := range g.placeholders {
+		for i, unit := range units {
+			if int(unit) < len(digits) {
+				digits[unit] = stateChars[placeholderState(i, bySection[section].Free)]
+			}
+		}
 	}
 	b, _ := json.Marshal(SeatsDocument{revision, sale.String(), string(digits)}) // numbers and strings cannot fail
 	return append(b, '\n')

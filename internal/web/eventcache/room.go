@@ -111,6 +111,8 @@ func viewOfDates(room *Event, dates []*Event, now time.Time) View {
 	}
 	v := slices.MinFunc(views, func(a, b View) int { return a.Sale.CompareToOpen(b.Sale) })
 	event := *v.Event
+	geometry := *v.Geometry
+	v.Geometry = &geometry
 	event.EventRef = room.Ref
 	event.FullPrices = slices.Clone(event.FullPrices)
 	event.Spec.Name = room.Ref.Name
@@ -130,19 +132,21 @@ func viewOfDates(room *Event, dates []*Event, now time.Time) View {
 			event.MoreTicketsAt = other.Event.MoreTicketsAt
 		}
 		v.SeatsKnown = v.SeatsKnown && other.SeatsKnown
-		v.Stock = v.Stock.plus(holdfast.Counts{Free: other.Stock.Free, Held: other.Stock.Held, Paying: other.Stock.Paying,
-			Sold: other.Stock.Sold})
+		v.Stock = v.Stock.plus(holdfast.Counts{Held: other.Stock.Held, Paying: other.Stock.Paying, Sold: other.Stock.Sold})
+		v.Available.Total.Tickets += other.AvailableTickets()
 		for i, tier := range event.Spec.Tiers {
 			isSame := func(t eventspec.Tier) bool { return t.Name == tier.Name }
 			at := slices.IndexFunc(other.Event.Spec.Tiers, isSame)
-			if at < 0 || other.Tiers[at].Free == 0 {
+			if at < 0 || other.Available.Tiers[at].Tickets == 0 {
 				continue
 			}
+			available := &v.Available.Tiers[i]
 			lowest := &event.FullPrices[i*event.Spec.PriceTypes()]
-			if price := other.Event.FullPrice(holdfast.TierIndex(at), 0); v.Tiers[i].Free == 0 || price.AmountMinor < *lowest {
+			if price := other.Event.FullPrice(holdfast.TierIndex(at), 0); available.Tickets == 0 || price.AmountMinor < *lowest {
 				*lowest = price.AmountMinor
 			}
-			v.Tiers[i].Free += other.Tiers[at].Free
+			*available = eventspec.Available{Tickets: available.Tickets + other.Available.Tiers[at].Tickets}
+			geometry.Offered = geometry.Offered.With(holdfast.TierIndex(i))
 		}
 	}
 	v.Event = &event

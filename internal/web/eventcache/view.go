@@ -13,20 +13,51 @@ import (
 
 // View is a snapshot of an event, used to render a page or JSON document.
 type View struct {
-	Event      *view.Event // the event's settings and prices; must not be modified
-	Sale       holdfast.SaleState
-	Revision   holdfast.Revision // version number of the seat states
-	Geometry   *Geometry
-	Sections   []holdfast.Counts // counts by section; Summary leaves it nil
-	Tiers      []holdfast.Counts // counts by tier
-	Stock      Stock
-	Queue      *holdfast.QueueSummary // nil means not known yet
-	Leaderless bool                   // the event's shard has no leader: nothing can be held or sold right now
-	SeatsKnown bool                   // false until the seat states have been received from the cluster
+	Event    *view.Event // the event's settings and prices; must not be modified
+	Sale     holdfast.SaleState
+	Revision holdfast.Revision // version number of the seat states
+	Geometry *Geometry
+	// Sections and Tiers count the units by state; those that are not on public sale count as blocked. Summary leaves Sections nil.
+	Sections, Tiers []holdfast.Counts
+	Available       eventspec.Availability // what the public can buy now
+	Stock           Stock
+	DayRoom         [holdfast.DaysMax]int  // how many more tickets the public can buy for each day that has a capacity
+	Queue           *holdfast.QueueSummary // nil means not known yet
+	Leaderless      bool                   // the event's shard has no leader: nothing can be held or sold right now
+	SeatsKnown      bool                   // false until the seat states have been received from the cluster
 }
 
-// Stock counts the seats that are on public sale, by state.
-type Stock struct{ Free, Held, Paying, Sold int }
+// Stock counts the tickets of the public sale that are not available, without add-ons.
+type Stock struct{ Held, Paying, Sold int }
+
+// AvailableTickets returns how many tickets the public can buy now.
+func (v *View) AvailableTickets() int { return v.Available.Total.Tickets }
+
+// AvailableIn returns how many tickets of a section the public can buy now. The view must have Sections.
+func (v *View) AvailableIn(section holdfast.SectionIndex) int {
+	spec := &v.Event.Spec
+	if spec.IsExtra(section) {
+		return v.Available.Tiers[spec.Sections[section].Tier.Index()].Tickets
+	}
+	return v.Available.InSection(&spec.Sections[section], v.Sections[section].Free)
+}
+
+// Disclose returns a number of tickets as buyers may know it. If the event hides its stock, that is at most the limit per
+// order, which anyone could learn by trying. isExact is false if there may be more.
+func (v *View) Disclose(tickets int) (shown int, isExact bool) {
+	if most := stockShownMax(&v.Event.Spec); most > 0 && tickets >= most {
+		return most, false
+	}
+	return tickets, true
+}
+
+// stockShownMax returns the highest number of tickets that buyers are told, or 0 if the event shows its stock.
+func stockShownMax(spec *eventspec.Spec) int {
+	if !spec.HideStock {
+		return 0
+	}
+	return int(spec.HoldRules.WithDefaults().SeatsPerHold)
+}
 
 // View returns a snapshot of the event's current state.
 func (e *Event) View(now time.Time) View {
@@ -35,13 +66,6 @@ func (e *Event) View(now time.Time) View {
 	v := e.viewSummary(now)
 	v.Sections = slices.Clone(e.countsBySection)
 	e.accessible.addReleased(v.Sections, nil)
-	if len(v.Event.Spec.Days) > 0 {
-		for i, section := range v.Event.Spec.Sections {
-			if section.General() {
-				limitFree(&v.Sections[i], v.Tiers[section.Tier.Index()].Free)
-			}
-		}
-	}
 	if !v.SeatsKnown {
 		v.Revision = v.Event.Revision
 		copy(v.Sections, v.Event.Sections)
@@ -70,20 +94,17 @@ func (e *Event) viewSummary(now time.Time) View {
 	}
 	if v.SeatsKnown {
 		e.accessible.addReleased(nil, v.Tiers)
-		ended := d.Spec.EndedTiers(now.UnixMilli())
-		for tier := range v.Tiers {
-			if ended.Has(holdfast.TierIndex(tier)) {
-				limitFree(&v.Tiers[tier], 0)
-			}
-		}
-		v.Stock = e.ticketStock(v.Tiers)
-		if d.days.Any() {
-			e.limitByDays(d, &v)
-		}
+		v.Stock = Stock{}.plus(e.ticketCounts(v.Tiers))
+		e.setAvailability(d, &v, now)
 	} else {
 		v.Sale = d.Sale
 		v.Stock = Stock{}.plus(d.Allocations[holdfast.Public])
 		copy(v.Tiers, d.Tiers)
+		v.Available.Tiers = make([]eventspec.Available, len(v.Tiers))
+		copy(v.Available.Tiers, d.Available.Tiers)
+		if len(d.AvailableByAllocation) > 0 {
+			v.Available.Total.Tickets = d.AvailableByAllocation[holdfast.Public]
+		}
 	}
 	if len(d.Spec.Phases) > 0 && d.phase == len(d.Spec.Phases) && v.Sale == holdfast.SaleDraft {
 		v.Sale = holdfast.SaleClosed // the last phase has ended
@@ -91,40 +112,37 @@ func (e *Event) viewSummary(now time.Time) View {
 	return v
 }
 
-// limitByDays lowers the free counts to what the days have room for, by the shard's rule. The caller must hold e.mu.
-func (e *Event) limitByDays(s *settings, v *View) {
+// setAvailability applies the shard's rule to the counts of v. The caller must hold e.mu.
+func (e *Event) setAvailability(s *settings, v *View, now time.Time) {
 	stock := make([]eventspec.TierStock, len(v.Tiers))
 	copy(stock, s.Stock) // only the shard knows of returns
 	for tier := range stock {
 		stock[tier].Free = v.Tiers[tier].Free
 		stock[tier].Taken = e.takenByTier[tier]
+		stock[tier].Reserved = e.reservedByTier[tier]
 	}
-	available, blocked := s.days.Available(stock)
-	v.Stock.Free -= blocked
-	for tier := range stock {
-		limitFree(&v.Tiers[tier], available[tier])
-	}
-}
-
-// limitFree counts the free units beyond a number as blocked.
-func limitFree(counts *holdfast.Counts, most int) {
-	excess := max(counts.Free-most, 0)
-	counts.Free -= excess
-	counts.Blocked += excess
-}
-
-// ticketStock sums the per-tier counts, leaving out extras such as parking. The caller must hold e.mu.
-func (e *Event) ticketStock(byTier []holdfast.Counts) (s Stock) {
-	for i, tier := range e.Spec().Tiers {
-		if !tier.Extra {
-			s = s.plus(byTier[i])
+	v.Available = s.Spec.Availability(stock, now.UnixMilli())
+	v.DayRoom = s.days.Room(stock)
+	for tier, days := range s.days.Days {
+		for day := range days.All() {
+			v.DayRoom[day] = max(v.DayRoom[day], 0) + stock[tier].Returned
 		}
 	}
-	return s
+}
+
+// ticketCounts sums counts by tier, without add-ons. The caller must hold e.mu.
+func (e *Event) ticketCounts(byTier []holdfast.Counts) (sum holdfast.Counts) {
+	for i, tier := range e.Spec().Tiers {
+		if !tier.Extra {
+			n := byTier[i]
+			sum = holdfast.Counts{Free: sum.Free + n.Free, Held: sum.Held + n.Held, Paying: sum.Paying + n.Paying, Sold: sum.Sold + n.Sold}
+		}
+	}
+	return sum
 }
 
 func (s Stock) plus(n holdfast.Counts) Stock {
-	return Stock{s.Free + n.Free, s.Held + n.Held, s.Paying + n.Paying, s.Sold + n.Sold}
+	return Stock{s.Held + n.Held, s.Paying + n.Paying, s.Sold + n.Sold}
 }
 
 // SaleEnded reports whether the sale or its queue has ended, so that no more visitors will be admitted.
@@ -228,7 +246,7 @@ func (e *Event) SeatsDocument(now time.Time) (*httpcache.Body, holdfast.Revision
 		return nil, 0
 	}
 	if !isUsable() {
-		body := e.settings.Load().geometry.seatsJSON(e.revision, e.sale, e.seatStates)
+		body := e.settings.Load().geometry.seatsJSON(e.revision, e.sale, e.seatStates, e.countsBySection)
 		e.seatsDocument = seatsDocument{revision: e.revision, at: now, body: httpcache.NewBody(body)}
 	}
 	return e.seatsDocument.body, e.seatsDocument.revision

@@ -271,6 +271,7 @@ var accessTable = map[string]access{
 	"POST /e/{event}/queue/leave": {stranger: refused(403), other: own(303), signedIn: own(303), form: noFields},
 	"GET /e/{event}/wish":         everybody(own(200)),
 	"POST /e/{event}/wish":        {stranger: refused(403), other: own(303), signedIn: own(303), form: twoBest},
+	"GET /e/{event}/total":        everybody(own(200)),
 	"GET /e/{event}/dates":        everybody(own(200)),
 	"GET /e/{event}/seats":        everybody(own(200)),
 	"POST /e/{event}/hold": {

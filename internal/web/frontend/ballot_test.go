@@ -246,7 +246,7 @@ func TestBallotFromEntryToTicketsWithoutJavaScript(t *testing.T) {
 		"Parkett · otherwise any other", "€90.00")
 	receipt := s.entry(b).Receipt
 	s.page(b, "/ballot/receipt.json").wantText(receipt)
-	s.awaitMail("ann@example.org", "Tickets: 2 tickets", receipt, "/e/evening/ballot")
+	s.awaitMail("ann@example.org", "Tickets: 2 tickets", "attached: "+receipt, "/e/evening/ballot")
 
 	s.seal()
 	digest := s.g.ballot().Digest
@@ -393,7 +393,7 @@ func TestBallotEntryOfAnAccount(t *testing.T) {
 	s.submit(b, "count=2").want(303)
 	s.page(b, "/ballot").wantText("Sie nehmen an der Verlosung teil", "2 Tickets, auch getrennt")
 	s.submit(b, "count=1&mail=eve@example.net").want(303)
-	s.awaitMail("ann@example.net", "Tickets: 1 Ticket", "Ihr Beleg")
+	s.awaitMail("ann@example.net", "Tickets: 1 Ticket", "angehängten Beleg")
 
 	request := query.PersonsOfRequest{MailHash: s.cfg.Persons.MailHash("", email.MustParse("ann@example.net"))}
 	pages, err := conn.AllPages(t.Context(), s.g.client, s.g.event, query.PersonsOf, request)

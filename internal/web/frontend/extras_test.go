@@ -73,7 +73,7 @@ func TestExtrasAndQuestionsFromHoldToTicket(t *testing.T) {
 	until(t, "the event is sold out although parking is left", func() bool {
 		var e shop.EventResponse
 		b.api(s, "GET", "/api/v1/events/family", nil).want(200).into(&e)
-		return e.Free == 0 && e.Sold == 2 && e.Total == 2 && *e.Tiers[1].Free == 2 && len(e.Questions) == 3
+		return e.Free == 0 && *e.Sold == 2 && e.Total == 2 && *e.Tiers[1].Free == 2 && len(e.Questions) == 3
 	})
 }
 

@@ -62,7 +62,7 @@ func TestPassesAndDayTicketsShareThePlaces(t *testing.T) {
 	b.get(s, list).wantText(`name="tickets-1" min="0" max="4"`)
 
 	newBrowser(t).hold(s, wishFor(seatwish.Kind{Section: fridays, Count: 4}))
-	until(t, "nothing is left", func() bool { return s.cachedEvent().Summary(time.Now()).Stock.Free == 0 })
+	until(t, "nothing is left", func() bool { return s.cachedEvent().Summary(time.Now()).Available.Total.Tickets == 0 })
 
 	var refusal server.ErrorResponse
 	b.requestHold(s, wishFor(seatwish.Kind{Section: passes})).want(http.StatusBadRequest).into(&refusal)
@@ -136,10 +136,13 @@ func TestCodesAndStaffCannotOversellADay(t *testing.T) {
 		return err
 	}
 	const firstSaturday = 20
-	if err := atTheCounter(firstSaturday, firstSaturday+1); !errors.Is(err, holdfast.NotEnough) {
-		t.Errorf("two tickets for the last place: %v", err)
+	if err := atTheCounter(firstSaturday); !errors.Is(err, holdfast.SoldOut) {
+		t.Errorf("a public ticket for the place that the crew has left: %v", err)
 	}
-	must(t, atTheCounter(firstSaturday))
+	if err := atTheCounter(3, 4); !errors.Is(err, holdfast.NotEnough) {
+		t.Errorf("two of the crew's passes for the last place: %v", err)
+	}
+	must(t, atTheCounter(4))
 }
 
 func TestMailsAndPagesOfOneTicketNameItsDays(t *testing.T) {
@@ -213,18 +216,21 @@ func TestAnAllocationAddsNoPlacesToTheDays(t *testing.T) {
 	g := newTestCluster(t, spec)
 	e, err := g.client.Event(t.Context(), g.event)
 	must(t, err)
-	if e.Total.Free != 8 || e.Tiers[passes].Free != 3 {
-		t.Errorf("%d places are free, and %d passes; want 8 and 3", e.Total.Free, e.Tiers[passes].Free)
+	// Saturday has room for 3 of the 4 passes. On Friday they leave 1 ticket.
+	if a := e.Available; a.Total.Tickets != 4 || a.Tiers[passes].Tickets != 3 {
+		t.Errorf("%+v, want 4 tickets, and 3 passes", a)
 	}
 }
 
-func TestAnExtraNamesItsDaysBeforeThePayment(t *testing.T) {
+func TestTheListExplainsSharedCapacity(t *testing.T) {
 	spec := festivalSpec()
-	spec.AddExtra("Camping", 0, 5, 1)
-	spec.Tiers[len(spec.Tiers)-1].Days = 0b01
+	spec.Allocations = []eventspec.Allocation{{Name: "sponsor", Spans: []eventspec.Span{{Section: passes}}}}
 	s := newTestCluster(t, spec).serve()
+	const list = "/e/dunes/seats"
 	b := newBrowser(t)
-	b.get(s, "/e/dunes").wantText("Valid on: Friday")
-	b.hold(s, wishFor(seatwish.Kind{Section: saturdays, Count: 1}))
-	b.get(s, "/e/dunes/checkout").wantText("Valid on: Friday")
+	until(t, "the days are known", func() bool { return b.get(s, list).has("Friday: 4 left in total") })
+	b.form(s, list, "/e/dunes/hold", url.Values{"tickets-0": {"2"}, "tickets-2": {"2"}}).want(http.StatusSeeOther)
+	b.get(s, list).wantText("Saturday: only 2 left, for all ticket types together")
+	newBrowser(t).hold(s, wishFor(seatwish.Kind{Section: saturdays, Count: 2}))
+	until(t, "the pass names its full day", func() bool { return b.get(s, list).has("Saturday is sold out.") })
 }

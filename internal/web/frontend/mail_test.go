@@ -31,7 +31,11 @@ type mailbox struct {
 func (m *mailbox) Deliver(_ context.Context, message mail.Message) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.sent = append(m.sent, message.To.Mail.String()+"\n"+message.Text)
+	attached := ""
+	if message.BallotReceipt != nil {
+		attached = "attached: " + string(message.BallotReceipt)
+	}
+	m.sent = append(m.sent, message.To.Mail.String()+"\n"+message.Text+attached)
 	return nil
 }
 

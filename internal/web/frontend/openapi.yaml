@@ -696,7 +696,7 @@ components:
         name: {type: string}
         description: {type: string, description: 'one line, in the organizer''s words'}
         price_minor: {type: integer, description: 'The full price: what an order of one ticket costs, with all fees and tax.'}
-        free: {type: integer, description: About how many seats are free; omitted from the static seat map.}
+        free: {type: integer, description: 'About how many tickets are available, up to seats_per_hold if the stock is hidden; omitted from the static seat map.'}
         extra: {type: boolean, description: 'No seats but an extra, such as parking: ask for it by name in extras; the same goes for its section.'}
         per_order: {type: integer, description: how many of the extra an order may have}
         removed: {type: boolean, description: 'the organizer removed it during the sale: do not show it'}
@@ -722,7 +722,7 @@ components:
         tier: {type: integer}
         general: {type: boolean, description: 'general admission: the section has no numbered seats'}
         free: {type: integer}
-        total: {type: integer}
+        total: {type: integer, description: 'omitted from an event whose stock is hidden, but not from its map'}
         rows:
           items:
             properties:
@@ -737,6 +737,8 @@ components:
               aisles: {items: {type: integer}, type: array, description: 'Positions of the seats that follow an aisle, from 0.'}
               wheelchairs: {items: {type: integer}, type: array, description: positions of the wheelchair spaces}
               companions: {items: {type: integer}, type: array, description: positions of the seats for companions}
+              restricted_view: {items: {type: integer}, type: array, description: positions of the seats with a restricted view}
+              named: {type: boolean, description: 'The label says what the row is, such as "Table 7": show it without the word "row".'}
               course: {items: {items: {type: integer}, type: array, maxItems: 3, minItems: 3}, type: array, description: 'Position, x and y of the first seat, the last seat, and some between. The others are evenly spaced between these.'}
             additionalProperties: false
             type: object
@@ -766,7 +768,7 @@ components:
           description: 'Only in the map: the parts of the outline by price.'
       additionalProperties: false
       type: object
-      required: [index, name, tier, general, total]
+      required: [index, name, tier, general]
       description: Section is a part of the venue in the API.
     Queue:
       properties:
@@ -798,7 +800,8 @@ components:
         more_tickets_ms: {type: integer, description: 'When more tickets go on sale, in a later phase or by a release. While it is set, the event is not sold out.'}
         version: {type: integer}
         revision: {type: integer}
-        free: {type: integer}
+        stock_hidden: {type: boolean, description: 'The organizer does not show exact stock: no count is above seats_per_hold, and sold and total are absent.'}
+        free: {type: integer, description: tickets that are available}
         held: {type: integer}
         paying: {type: integer}
         sold: {type: integer}
@@ -817,7 +820,7 @@ components:
         server_time_ms: {type: integer}
       additionalProperties: false
       type: object
-      required: [id, name, title, currency, sale, version, revision, free, held, paying, sold, total, seats_per_hold, identity, identity_strength, challenge, tiers, sections, server_time_ms]
+      required: [id, name, title, currency, sale, version, revision, free, held, paying, seats_per_hold, identity, identity_strength, challenge, tiers, sections, server_time_ms]
       description: 'Event is the public information about an event: its prices, its sale and its queue.'
     Details:
       properties:
@@ -825,6 +828,7 @@ components:
         description: {type: string, description: Markdown}
         picture: {type: string, description: Path of the picture on this server.}
         venue: {type: string}
+        city: {type: string}
         address: {type: string}
         time_zone: {type: string, description: IANA name of the venue's time zone.}
         doors_at: {type: string, format: date-time, description: With the offset of the venue's time zone.}
@@ -889,7 +893,7 @@ components:
       properties:
         revision: {type: integer}
         sale: {type: string, enum: [draft, open, paused, closed]}
-        states: {type: string, pattern: '^[0-4]*$', description: 'One character for each seat: 0 free, 1 held, 2 in payment, 3 sold, 4 blocked.'}
+        states: {type: string, pattern: '^[0-4]*$', description: 'One character for each seat: 0 free, 1 held, 2 in payment, 3 sold, 4 blocked. If the stock is hidden, a general-admission section has at most seats_per_hold free units, which stand for any of its units.'}
       additionalProperties: false
       type: object
       required: [revision, sale, states]
@@ -940,6 +944,7 @@ components:
         wait_reason: {type: string, enum: [paused, no_leader, slower, few_free_seats]}
         free: {type: integer}
         reserved: {type: integer, description: seats that are held or being paid for}
+        stock_hidden: {type: boolean, description: 'The organizer does not show exact stock: free and reserved are rounded to one significant digit.'}
         tiers: {items: {$ref: '#/components/schemas/TierStock'}, type: array}
         poll_min_ms: {type: integer, description: 'A visitor polls every (people ahead / poll_step) seconds, but within the limits poll_min_ms and poll_max_ms. For example, with a poll_step of 200 and 1,000 people ahead, they poll every 5 seconds. Before the draw, everyone polls every poll_max_ms.'}
         poll_max_ms: {type: integer}
@@ -952,6 +957,7 @@ components:
       properties:
         price_minor: {type: integer, description: 'in the currency''s minor unit, such as cents'}
         free: {type: integer, description: about how many seats are free}
+        or_more: {type: boolean, description: 'the stock is hidden, and there may be more than free'}
       additionalProperties: false
       type: object
       required: [price_minor, free]

@@ -1611,6 +1611,82 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/UserChange"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/venues:
+    get:
+      operationId: listVenues
+      summary: "List the saved venues"
+      description: "It lists the saved venues, ordered by slug. Roles: owner. Command: holdfast venue list."
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/VenueList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/venues/{venue}:
+    delete:
+      operationId: deleteVenue
+      summary: "Delete a saved venue and its seating plans"
+      description: "It deletes a saved venue with its seating plans. Roles: owner. Command: holdfast venue delete."
+      parameters:
+        - {name: venue, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/None"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    get:
+      operationId: getVenue
+      summary: "Show a saved venue and its seating plans"
+      description: "It returns a saved venue. Roles: owner. Command: holdfast venue show."
+      parameters:
+        - {name: venue, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Venue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    put:
+      operationId: saveVenue
+      summary: "Save a venue, or change its details"
+      description: "It saves a venue, or replaces its details. Its seating plans stay. Roles: owner. Command: holdfast venue save."
+      parameters:
+        - {name: venue, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/VenueDetails"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Venue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/venues/{venue}/plans/{plan}:
+    delete:
+      operationId: deleteSeatingPlan
+      summary: "Delete a seating plan of a saved venue"
+      description: "It deletes a seating plan of a saved venue. Roles: owner. Command: holdfast venue delete-plan."
+      parameters:
+        - {name: venue, in: path, required: true, schema: {type: string}}
+        - {name: plan, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Venue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    get:
+      operationId: exportSeatingPlan
+      summary: "Write a saved seating plan as a YAML file"
+      description: "It returns a saved seating plan as a YAML file. Roles: owner. Command: holdfast venue export-plan."
+      parameters:
+        - {name: venue, in: path, required: true, schema: {type: string}}
+        - {name: plan, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/ExportedPlan"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    put:
+      operationId: saveSeatingPlan
+      summary: "Add a seating plan to a saved venue, or replace one"
+      description: "It adds a seating plan to a saved venue, or replaces the one of its name. Roles: owner. Command: holdfast venue save-plan."
+      parameters:
+        - {name: venue, in: path, required: true, schema: {type: string}}
+        - {name: plan, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SeatingPlanFile"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Venue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/webhooks:
     get:
       operationId: listWebhooks
@@ -1756,9 +1832,11 @@ components:
         paying: {type: integer}
         sold: {type: integer}
         blocked: {type: integer}
+        available: {type: integer, description: 'How many tickets can still be sold. At a festival that can be fewer than are free, because ticket types share their days.'}
+        shortage: {type: string, description: 'Why none is available: sold_out, day_full or day_over. Only the total and the tiers have it.'}
       additionalProperties: false
       type: object
-      required: [name, capacity, free, held, paying, sold, blocked]
+      required: [name, capacity, free, held, paying, sold, blocked, available]
       description: AllocationCounts counts the seats of an allocation.
     Amounts:
       properties:
@@ -2143,9 +2221,11 @@ components:
         paying: {type: integer}
         sold: {type: integer}
         blocked: {type: integer}
+        available: {type: integer, description: 'How many tickets can still be sold. At a festival that can be fewer than are free, because ticket types share their days.'}
+        shortage: {type: string, description: 'Why none is available: sold_out, day_full or day_over. Only the total and the tiers have it.'}
       additionalProperties: false
       type: object
-      required: [capacity, free, held, paying, sold, blocked]
+      required: [capacity, free, held, paying, sold, blocked, available]
       description: Counts holds the number of seats in each state.
     CrowdResults:
       properties:
@@ -2193,9 +2273,10 @@ components:
       properties:
         name: {type: string}
         action: {type: string}
+        label: {type: string, description: 'Its start and its venue in words, as they are afterwards or, for a date that is deleted, before.'}
       additionalProperties: false
       type: object
-      required: [name, action]
+      required: [name, action, label]
       description: DatePlan is what the file of a show would do to one date.
     DayCount:
       properties:
@@ -2417,6 +2498,7 @@ components:
         ends_at: {type: string, format: date-time}
         time_zone: {type: string}
         venue: {type: string}
+        city: {type: string}
         status: {type: string, description: 'draft, published or cancelled'}
         sale: {type: string}
         version: {type: integer, description: rises with each change of the event file}
@@ -2505,6 +2587,13 @@ components:
       type: object
       required: [file, version]
       description: ExportedEvent is the file of an event.
+    ExportedPlan:
+      properties:
+        file: {type: string}
+      additionalProperties: false
+      type: object
+      required: [file]
+      description: ExportedPlan has the file of a seating plan.
     Failure:
       properties:
         error:
@@ -3816,6 +3905,23 @@ components:
       type: object
       required: [seat, state]
       description: SeatState is the new state of a seat.
+    SeatingPlan:
+      properties:
+        name: {type: string}
+        capacity: {type: integer}
+        tiers: {items: {type: string}, type: array, description: 'its price categories, for which an event needs prices'}
+      additionalProperties: false
+      type: object
+      required: [name, capacity, tiers]
+      description: SeatingPlan describes a plan of a saved venue.
+    SeatingPlanFile:
+      properties:
+        data: {type: string, contentEncoding: base64, description: the seating plan}
+        type: {type: string, description: 'yaml (a plan of holdfast, the default), csv or pretix'}
+      additionalProperties: false
+      type: object
+      required: [data]
+      description: SeatingPlanFile has the file of a seating plan.
     SeatsChanged:
       properties:
         event: {type: string}
@@ -3829,6 +3935,7 @@ components:
         ends_at: {type: string, format: date-time}
         time_zone: {type: string}
         venue: {type: string}
+        city: {type: string}
         status: {type: string, description: 'draft, published or cancelled'}
         sale: {type: string}
         version: {type: integer, description: rises with each change of the event file}
@@ -3871,9 +3978,11 @@ components:
         paying: {type: integer}
         sold: {type: integer}
         blocked: {type: integer}
+        available: {type: integer, description: 'How many tickets can still be sold. At a festival that can be fewer than are free, because ticket types share their days.'}
+        shortage: {type: string, description: 'Why none is available: sold_out, day_full or day_over. Only the total and the tiers have it.'}
       additionalProperties: false
       type: object
-      required: [name, tier, general, capacity, free, held, paying, sold, blocked]
+      required: [name, tier, general, capacity, free, held, paying, sold, blocked, available]
       description: SectionCounts counts the seats of a section.
     Selftest:
       properties:
@@ -4060,9 +4169,11 @@ components:
         paying: {type: integer}
         sold: {type: integer}
         blocked: {type: integer}
+        available: {type: integer, description: 'How many tickets can still be sold. At a festival that can be fewer than are free, because ticket types share their days.'}
+        shortage: {type: string, description: 'Why none is available: sold_out, day_full or day_over. Only the total and the tiers have it.'}
       additionalProperties: false
       type: object
-      required: [name, capacity, free, held, paying, sold, blocked]
+      required: [name, capacity, free, held, paying, sold, blocked, available]
       description: TierCounts counts the seats of a tier, or the units of an extra.
     Translation:
       properties:
@@ -4122,15 +4233,46 @@ components:
       type: object
       required: [role]
       description: UserRequest gives a person a role.
+    Venue:
+      properties:
+        slug: {type: string}
+        name: {type: string}
+        city: {type: string}
+        address: {type: string}
+        time_zone: {type: string}
+        plans: {items: {$ref: '#/components/schemas/SeatingPlan'}, type: array, description: oldest first; the first is the default}
+        warnings: {items: {type: string}, type: array, description: 'Only after saving a plan: what its import has dropped or guessed.'}
+      additionalProperties: false
+      type: object
+      required: [slug, name, time_zone, plans]
+      description: Venue is a saved venue.
     VenueChange:
       properties:
         name: {type: string, description: the name of the new venue}
+        city: {type: string, description: its city}
         address: {type: string, description: its address in one line}
         confirm: {type: boolean, description: 'confirm the change, which is needed if the event has orders'}
       additionalProperties: false
       type: object
       required: [name]
       description: VenueChange has the new venue.
+    VenueDetails:
+      properties:
+        name: {type: string, description: what buyers read}
+        city: {type: string, description: its city}
+        address: {type: string, description: its address in one line}
+        time_zone: {type: string, description: 'its IANA time zone, such as Europe/London'}
+      additionalProperties: false
+      type: object
+      required: [name, time_zone]
+      description: VenueDetails say where a venue is.
+    VenueList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/Venue'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [items]
+      description: VenueList has all saved venues, at most 200.
     Webhook:
       properties:
         id: {type: string}

@@ -47,9 +47,14 @@ var imports = regexp.MustCompile(`(from|import) '\./([a-z]+\.js)'`)
 
 var commentsAndIndents = regexp.MustCompile(`(?m)^ *(//.*\n)?| // [^'"` + "`" + `\n]*$`)
 
-// shrink strips indentation and comments from a script. This is safe because our scripts have no multi-line strings,
+// shrink strips indentation, comments and some line breaks from a script. This is safe because our scripts have no multi-line strings,
 // and a comment after code is stripped only if it has no quote, which might end a string.
-func shrink(script []byte) []byte { return commentsAndIndents.ReplaceAll(script, nil) }
+func shrink(script []byte) []byte {
+	return needlessBreaks.ReplaceAll(commentsAndIndents.ReplaceAll(script, nil), []byte("$1"))
+}
+
+// needlessBreaks finds empty lines, and the line break after an opening brace or a comma where no comment is left on the line.
+var needlessBreaks = regexp.MustCompile(`(?m)^\n|^([^/\n]*[{,])\n`)
 
 func newAssets(suffix string, l *locale.Locale, served map[string]asset) (*assets, error) {
 	a := &assets{locale: l, suffix: suffix, urls: map[string]string{}, served: served}

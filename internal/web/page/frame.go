@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
@@ -104,6 +105,7 @@ type EventHead struct {
 	// several days. Doors is the time at which the doors open.
 	// Where is the venue's name and address. Each may be empty.
 	When, Doors, Where string
+	Venue              string         // the city and the venue's name, for lists of dates
 	Picture            *Picture       // may be nil
 	Zone               *time.Location // the venue's time zone; nil means UTC
 	NoSeats            bool           // it has no numbered seats, so buyers choose from a list
@@ -145,8 +147,15 @@ type Sale struct {
 	OpensMs   int64 // opening time in Unix milliseconds; 0 if not set
 	// Leaderless is true while the event's shard has no leader. No seats can be held or sold until one is elected.
 	Leaderless bool
-	// Free, Held, Paying and Total are numbers of seats. Total includes seats that are sold or blocked.
-	Free, Held, Paying, Total int
+	Stock
+	// Held, Paying and Total are numbers of seats. Total includes seats that are sold or blocked.
+	Held, Paying, Total int
+}
+
+// Stock is what buyers are told about how many tickets are available.
+type Stock struct {
+	Free   int
+	OrMore bool // the event hides its stock, and Free is only the limit per order
 }
 
 // Reserved counts the seats in holds and open payments. They may become available again.
@@ -167,8 +176,9 @@ type Tier struct {
 	Description string
 	Price       holdfast.Money
 	Others      []PriceType // prices other than the standard one, such as for children
-	Free, Total int
-	ByBallot    bool // what is free says nothing about a buyer's chances, so it is not shown
+	Stock
+	Total    int
+	ByBallot bool // what is free says nothing about a buyer's chances, so it is not shown
 	// Step names the temporary price that currently applies, such as "Early bird", or is empty. StepUntilMs is its end
 	// in Unix milliseconds, or 0 if it has no end time.
 	Step        string
@@ -186,16 +196,19 @@ type PriceType struct {
 
 // Seat is one seat of a hold or an order. Row and Number are empty for general admission.
 type Seat struct {
-	Index                holdfast.SeatIndex
-	Section, Row, Number string
-	Tier                 string
-	IsWheelchairSpace    bool
-	Extra                bool           // true for an extra such as parking; Section then holds its name
-	PriceType            string         // empty means the event has no price types
-	Price                holdfast.Money // with discount, fees and tax
+	Index                                holdfast.SeatIndex
+	Section, Row, Number                 string
+	Tier                                 string
+	IsWheelchairSpace, HasRestrictedView bool
+	Extra                                bool           // true for an extra such as parking; Section then holds its name
+	PriceType                            string         // empty means the event has no price types
+	Price                                holdfast.Money // with discount, fees and tax
 	// Choices lists the price types, such as adult or child, that the buyer can pick for this seat at checkout.
 	Choices []PriceType
 }
+
+// RowNamesItself reports whether the row is shown without the word "row", as "Table 7" is.
+func (s Seat) RowNamesItself() bool { return eventspec.SeatName{Row: s.Row}.RowNamesItself() }
 
 // Hold is the buyer's open hold.
 type Hold struct {
@@ -229,7 +242,8 @@ type LineItem struct {
 
 // Extra is an add-on, such as parking, that buyers can order with their tickets.
 type Extra struct {
-	Field, Name string         // Field is the name of the form field for the quantity
+	Field, Name string // Field is the name of the form field for the quantity
+	Tier        holdfast.TierIndex
 	Price       holdfast.Money // unit price including fees and tax
 	Count, Max  int            // current and maximum quantity in the hold
 	Days        string         // the days of a festival that it is for; may be empty

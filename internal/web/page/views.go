@@ -269,6 +269,10 @@ type SeatsView struct {
 	Tiers        []Tier
 	Sections     []Section
 	Kinds        []TicketKind // of the ticket list
+	SharedDays   []SharedDay
+	Extras       []Extra
+	Total        holdfast.Money // of what the list has chosen
+	StockHidden  bool
 	// PriceTypes gives the script the names in the page's language.
 	PriceTypes []PriceType
 	Plan       *floorplan.Plan // the drawing of the hall; may be nil
@@ -299,23 +303,40 @@ type SeatRequest struct {
 
 // Section is a part of the venue on the map.
 type Section struct {
-	Index       holdfast.SectionIndex
-	Name        string
-	General     bool           // general admission, without numbered seats
-	From, To    holdfast.Money // lowest and highest price
-	Tier        holdfast.TierIndex
-	Free, Total int
+	Index    holdfast.SectionIndex
+	Name     string
+	General  bool           // general admission, without numbered seats
+	From, To holdfast.Money // lowest and highest price
+	Tier     holdfast.TierIndex
+	Stock
+	Total int
 }
 
-// TicketKind is a line of the ticket list: a section without numbered seats, and its price category.
+// TicketKind is a ticket type in the list of an event without numbered seats.
 type TicketKind struct {
 	Days string // the names of its days, if the event lists any
 	Section
 	Category Tier
-	Field    string // the name of its field in the form
-	Count    int    // how many the buyer has chosen
-	Max      int    // how many they can choose; 0 if it is sold out
-	Over     bool   // its days have ended, so waiting for it is useless
+	Lines    []TicketLine // one for each price type
+	Max      int          // how many the buyer can choose; 0 if it is sold out
+	Over     bool         // its days have ended, so waiting for it is useless
+	FullDay  string       // the day because of which it is sold out, if it has several
+}
+
+// NameOf names one of its lines for screen readers.
+func (k TicketKind) NameOf(line TicketLine) string { return k.Name + ", " + line.Name }
+
+// TicketLine is where a buyer chooses how many tickets of one ticket type and price type they want.
+type TicketLine struct {
+	PriceType
+	Field      string // the name of its field in the form
+	Count, Max int
+}
+
+// SharedDay is a day whose capacity several ticket types share. Its Stock is what they have left together.
+type SharedDay struct {
+	Name string
+	Stock
 }
 
 // CheckoutState is the progress of a checkout.

@@ -9,9 +9,12 @@ import (
 // WishForm is the form in which waiting visitors and the entrants of a ballot say which seats they want.
 type WishForm struct {
 	// Dates are those that share the waiting room or the ballot. PreferredDates has the names of the chosen ones.
-	Dates          []EventHead
-	PreferredDates [3]string
-	OrAnyDate      bool
+	Dates []WishDate
+	// DatesDiffer is true if the dates are at different venues, or have different prices. Travels is true if they are in
+	// different cities.
+	DatesDiffer, Travels bool
+	PreferredDates       [3]string
+	OrAnyDate            bool
 	// ByKind says that the form has a count for each section, as the ticket list has.
 	ByKind bool
 	Counts map[holdfast.SectionIndex]int
@@ -29,6 +32,12 @@ type WishForm struct {
 	AllowSplit, OrAnywhere bool
 	PriceMaxMinor          int64  // 0 means any price
 	Preferred              [3]int // indexes of sections; -1 means none
+}
+
+// WishDate is a date that a wish can name. Its Venue is empty if all dates have the same.
+type WishDate struct {
+	Name, When, Venue string
+	From, To          holdfast.Money // the prices of its tickets
 }
 
 // WishView is the page on which a browser without JavaScript saves a wish: /e/EVENT/wish.

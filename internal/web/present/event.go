@@ -6,12 +6,15 @@ import (
 	"cmp"
 	"fmt"
 	"html/template"
+	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
@@ -39,6 +42,7 @@ func headOfTranslated(p *server.PageRequest, spec *eventspec.Spec) page.EventHea
 		When:  eventinfo.When(spec, p.Locale),
 		Doors: eventinfo.TimeOfDay(spec.Details.Doors, spec, p.Locale),
 		Where: eventinfo.Where(spec),
+		Venue: eventinfo.CityAndVenue(spec),
 		Zone:  timezone.In(0, spec.TimeZone.Name).Location(),
 	}
 	if text := spec.Details.Description; text != "" {
@@ -67,7 +71,7 @@ func SaleOf(v *eventcache.View, now time.Time) page.Sale {
 		State:      v.Sale,
 		Leaderless: v.Leaderless,
 		OpensMs:    v.Event.Spec.Queue.SaleMs,
-		Free:       v.Stock.Free,
+		Stock:      stock(v, v.AvailableTickets()),
 		Held:       v.Stock.Held,
 		Paying:     v.Stock.Paying,
 		Total:      TotalSeats(v.Event.Total),
@@ -90,6 +94,26 @@ func SaleOf(v *eventcache.View, now time.Time) page.Sale {
 	return sale
 }
 
+// stock returns what buyers are told about a number of available tickets.
+func stock(v *eventcache.View, available int) page.Stock {
+	shown, isExact := v.Disclose(available)
+	return page.Stock{Free: shown, OrMore: !isExact}
+}
+
+// PriceRange returns the lowest and the highest full price of an event's tickets, with the default price type.
+func PriceRange(e *view.Event, offered holdfast.TierSet) (from, to holdfast.Money) {
+	for i := range holdfast.TierIndex(len(e.Spec.Tiers)) {
+		price := e.FullPrice(i, 0)
+		if offered.Has(i) && (from.Currency == "" || price.AmountMinor < from.AmountMinor) {
+			from = price
+		}
+		if offered.Has(i) && price.AmountMinor >= to.AmountMinor {
+			to = price
+		}
+	}
+	return from, to
+}
+
 // CurrentSale is SaleOf for the page's event.
 func CurrentSale(p *server.PageRequest) page.Sale { return SaleOf(&p.View, p.Now()) }
 
@@ -107,7 +131,7 @@ func SeatsPerHold(p *server.PageRequest) int {
 	return int(rules.SeatsPerHold)
 }
 
-// Tiers returns the event's price categories, without extras and removed ones.
+// Tiers returns the event's price categories, without extras, removed ones, and those that no seat has.
 func Tiers(p *server.PageRequest) []page.Tier {
 	spec := &p.View.Event.Spec
 	zone := EventHead(p).Zone
@@ -120,7 +144,7 @@ func Tiers(p *server.PageRequest) []page.Tier {
 			Name:        t.Name,
 			Description: t.Description,
 			Price:       p.View.Event.FullPrice(holdfast.TierIndex(i), 0),
-			Free:        n.Free,
+			Stock:       stock(&p.View, p.View.Available.Tiers[i].Tickets),
 			Total:       TotalSeats(n),
 			ByBallot:    byBallot,
 			Zone:        zone,
@@ -131,9 +155,7 @@ func Tiers(p *server.PageRequest) []page.Tier {
 			tiers[i].StepUntilMs = step.Until.UnixMs
 		}
 	}
-	return slices.DeleteFunc(tiers, func(t page.Tier) bool {
-		return spec.Tiers[t.Index].Extra || spec.Tiers[t.Index].Removed
-	})
+	return slices.DeleteFunc(tiers, func(t page.Tier) bool { return !p.View.Geometry.Offered.Has(t.Index) })
 }
 
 // PriceTypes returns a tier's price for each price type (such as adult or child), including fees and tax. An event
@@ -187,15 +209,14 @@ func Sections(p *server.PageRequest) []page.Section {
 			From:    Money(p, low),
 			To:      Money(p, high),
 			Tier:    sec.Tier.Index(),
-			Free:    n.Free,
+			Stock:   stock(&p.View, p.View.AvailableIn(holdfast.SectionIndex(i))),
 			Total:   TotalSeats(n),
 		}
 	}
 	sortNumbered(sections)
 	return slices.DeleteFunc(sections, func(s page.Section) bool {
 		// Hide the sections that only sell add-ons, such as parking, and those whose seats were all removed.
-		hasFullDay := len(spec.Days) > 0 && s.General && !spec.IsSectionRemoved(s.Index) // then its counts lack the free places
-		return spec.IsExtra(s.Index) || TotalSeats(p.View.Event.Sections[s.Index]) == 0 && !hasFullDay
+		return spec.IsExtra(s.Index) || TotalSeats(p.View.Event.Sections[s.Index]) == 0
 	})
 }
 
@@ -247,6 +268,7 @@ func Extras(p *server.PageRequest, units []holdfast.SeatIndex) (all []page.Extra
 		tier := e.Spec.Sections[section].Tier.Index()
 		extra := page.Extra{
 			Field: ExtraField(section),
+			Tier:  tier,
 			Name:  e.Spec.Tiers[tier].Name,
 			Price: e.FullPrice(tier, 0),
 			Days:  eventinfo.Days(&e.Spec, e.Spec.Tiers[tier].Days),
@@ -256,10 +278,9 @@ func Extras(p *server.PageRequest, units []holdfast.SeatIndex) (all []page.Extra
 				extra.Count++
 			}
 		}
-		stock := p.View.Tiers[tier]
-		extra.Max = max(extra.Count, min(int(e.Spec.Tiers[tier].PerOrderMax), extra.Count+stock.Free))
+		extra.Max = max(extra.Count, min(int(e.Spec.Tiers[tier].PerOrderMax), extra.Count+p.View.Available.Tiers[tier].Tickets))
 		// Omit an extra whose entire stock is blocked, which means that the organizer has removed it from the event.
-		if stock.Blocked < TotalSeats(stock) {
+		if n := p.View.Tiers[tier]; n.Blocked < TotalSeats(n) {
 			all = append(all, extra)
 		}
 	}
@@ -268,3 +289,14 @@ func Extras(p *server.PageRequest, units []holdfast.SeatIndex) (all []page.Extra
 
 // ExtraField returns the name of the form field for the quantity of an add-on.
 func ExtraField(section holdfast.SectionIndex) string { return fmt.Sprint("extra-", section) }
+
+// ChangedExtras returns the new quantity, by name, of each add-on that a form changes. units are those of the buyer's hold.
+func ChangedExtras(p *server.PageRequest, form url.Values, units []holdfast.SeatIndex) map[string]int {
+	changed := map[string]int{}
+	for _, extra := range Extras(p, units) {
+		if count, err := strconv.Atoi(form.Get(extra.Field)); err == nil && count != extra.Count {
+			changed[p.Event.Spec().Tiers[extra.Tier].Name] = count
+		}
+	}
+	return changed
+}

@@ -39,7 +39,7 @@ func Seat(p *server.PageRequest, t holdfast.Ticket) page.Seat {
 	seat := DescribeSeat(p.View.Event, t)
 	return page.Seat{Index: t.Seat, Section: seat.Section, Row: seat.Row, Number: seat.Number, Tier: seat.Tier,
 		Extra: seat.Extra, PriceType: seat.PriceType, Price: Money(p, seat.PriceMinor),
-		IsWheelchairSpace: p.View.Event.Layout.IsWheelchairSpace(t.Seat)}
+		IsWheelchairSpace: p.View.Event.Layout.IsWheelchairSpace(t.Seat), HasRestrictedView: p.View.Event.Layout.HasRestrictedView(t.Seat)}
 }
 
 // countdownMax is the longest time that pages count down. For a later deadline they show the date and the time.

@@ -41,9 +41,11 @@ type StatusDocument struct {
 	TurnsPerSecondMax float64    `json:"calls_max_per_s"`
 	WaitReason        WaitReason `json:"wait_reason,omitempty"`
 
-	FreeSeats int         `json:"free"`
-	HeldSeats int         `json:"reserved"` // seats that are held or being paid for
-	Tiers     []TierStock `json:"tiers"`
+	FreeSeats int `json:"free"`
+	HeldSeats int `json:"reserved"` // seats that are held or being paid for
+	// The organizer does not show exact stock: free and reserved are rounded to one significant digit.
+	StockHidden bool        `json:"stock_hidden,omitempty"`
+	Tiers       []TierStock `json:"tiers"`
 
 	// A visitor polls every (people ahead / PollStep) seconds, but within the limits PollMinMs and PollMaxMs. For
 	// example, with a PollStep of 200 and 1,000 people ahead, they poll every 5 seconds. Before the draw, everyone
@@ -55,8 +57,9 @@ type StatusDocument struct {
 
 // TierStock describes one price tier: the price of a seat, including fees and tax, and the number of free seats.
 type TierStock struct {
-	PriceMinor int64 `json:"price_minor"` // in the currency's minor unit, such as cents
-	Free       int   `json:"free"`        // about how many seats are free
+	PriceMinor int64 `json:"price_minor"`       // in the currency's minor unit, such as cents
+	Free       int   `json:"free"`              // about how many seats are free
+	OrMore     bool  `json:"or_more,omitempty"` // the stock is hidden, and there may be more than free
 }
 
 const (

@@ -34,7 +34,7 @@ func pageInRoom(p *server.PageRequest) *server.PageRequest {
 func isEmpty(p *server.PageRequest) bool {
 	q := p.View.Queue
 	return q != nil && q.State == holdfast.QueueDrawn && !q.Paused && q.CalledUpTo >= q.Tail && q.Sessions < q.Ceiling &&
-		p.View.Sale == holdfast.SaleOpen && p.View.Stock.Free > 0 && !p.View.Leaderless
+		p.View.Sale == holdfast.SaleOpen && p.View.AvailableTickets() > 0 && !p.View.Leaderless
 }
 
 // walkInField is the field of the join form that says that the queue was empty.

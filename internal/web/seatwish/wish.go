@@ -77,13 +77,16 @@ func (w *Wish) Selections() (list client.IndexSelections, err error) {
 }
 
 // On returns a valid wish with the numbers that its sections have on another date. ok is false if that date has none of
-// the sections that the wish insists on.
+// the sections that the wish insists on, or no wheelchair spaces that it needs.
 func (w Wish) On(from, to *eventspec.Spec) (_ Wish, ok bool) {
 	find := func(section int) int {
 		if section >= len(from.Sections) {
 			return -1
 		}
 		return sectionNamed(to, from.Sections[section].Name)
+	}
+	if w.Wheelchairs > 0 && to.Accessible.Allocation == holdfast.Public && from != to {
+		return w, false
 	}
 	wanted := w.Sections
 	w.Sections = nil

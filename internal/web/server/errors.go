@@ -61,6 +61,7 @@ var outcomeStatus = map[holdfast.Outcome]int{
 	holdfast.QueueEntryUsed:    http.StatusGone,
 	holdfast.OrderUnknown:      http.StatusNotFound,
 	holdfast.WebhookUnknown:    http.StatusNotFound,
+	holdfast.VenueUnknown:      http.StatusNotFound,
 	holdfast.PromoUnknown:      http.StatusBadRequest,
 }
 

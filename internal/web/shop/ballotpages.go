@@ -83,9 +83,15 @@ func ballotView(p *server.PageRequest, e *entrant) page.BallotView {
 	b := &e.Ballot
 	path := "/e/" + url.PathEscape(p.Event.Ref.Name) + "/ballot"
 	record := url.Values{"phase": {e.phase.Name}, "digest": {digestOf(b)}}
+	head := present.EventHead(p)
+	if len(b.Dates) > 1 { // the ballot is the show's, and the entry names its dates
+		head.When = ""
+		head.Where = ""
+		head.PostponedFrom = ""
+	}
 	return page.BallotView{
 		Frame:       p.Frame,
-		Event:       present.EventHead(p),
+		Event:       head,
 		Sale:        present.CurrentSale(p),
 		Path:        path + phaseQuery(p.Request, e.phase),
 		ReceiptURL:  path + "/receipt.json" + phaseQuery(p.Request, e.phase),
@@ -208,7 +214,7 @@ func entryFormView(p *server.PageRequest, e *entrant, refused *EnterBallotReques
 	default:
 		form.Wish = present.WishForm(p, e.dates, nil)
 		form.Wish.PreferredDates[0] = p.Event.Ref.Name
-		form.Wish.OrAnyDate = len(form.Wish.Dates) > 1
+		form.Wish.OrAnyDate = form.Wish.OrAnyDate && len(form.Wish.Dates) > 1
 	}
 	return form
 }

@@ -27,7 +27,11 @@ func (s *Service) ballotReceiptFile(r *server.Request) error {
 		return errNoEntry
 	}
 	r.Writer.Header().Set("Content-Disposition", `attachment; filename="receipt.json"`)
-	return r.Bytes(http.StatusOK, "application/json", []byte(strings.TrimSpace(e.Entry.Receipt)+"\n"))
+	return r.Bytes(http.StatusOK, "application/json", receiptFile(e.Entry))
+}
+
+func receiptFile(entry *holdfast.BallotEntry) []byte {
+	return []byte(strings.TrimSpace(entry.Receipt) + "\n")
 }
 
 // mailReceipt sends the wish and the receipt to the address that is stored with the entry. It reports whether the mail is
@@ -60,7 +64,8 @@ func (s *Service) mailReceipt(r *server.Request, e *entrant) bool {
 	}
 	link := s.cfg.PublicURL + "/e/" + url.PathEscape(r.Event.Ref.Name) + "/ballot"
 	letter.Buttons = []brand.Link{{Text: l.Text("See my entry"), URL: link}}
-	letter.Note = l.Text("Your receipt shows after the draw that your entry is in the public record:") + "\n" + e.Entry.Receipt
+	letter.Note = l.Text("Keep the attached receipt. After the draw, it shows that your entry is in the public record.")
+	letter.BallotReceipt = receiptFile(e.Entry)
 	letter.Footnote = l.Text("If you change your entry, only the newest receipt counts.")
 	return s.cfg.Mailer.SendLater(to.Mail, letter)
 }
@@ -104,7 +109,7 @@ func describeWish(r *server.Request, w *holdfast.BallotWish, dates ballotDates) 
 		sections = append(sections, l.Text("otherwise any other"))
 	}
 	add(l.Text("Sections"), sections, " · ")
-	add(l.Text("Dates"), describeDates(r, w, dates), " · ")
+	add(l.Text("Dates"), describeDates(r, w, dates), "; ")
 	return facts
 }
 
@@ -113,7 +118,7 @@ func describeDates(r *server.Request, w *holdfast.BallotWish, dates ballotDates)
 	l := r.Language()
 	for _, id := range w.Dates {
 		for _, date := range dates {
-			if when := eventinfo.When(date.Spec(), l); date.Ref.ID == id && when != "" {
+			if when := eventinfo.WhenAndWhere(r.LookUpBrand().Spec(l, date.Spec()), l); date.Ref.ID == id && when != "" {
 				parts = append(parts, when)
 			}
 		}

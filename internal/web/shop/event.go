@@ -30,11 +30,13 @@ type EventResponse struct {
 	MoreTicketsMs int64  `json:"more_tickets_ms,omitempty"`
 	Version       uint32 `json:"version"`
 	Revision      uint64 `json:"revision"`
-	Free          int    `json:"free"`
+	// The organizer does not show exact stock: no count is above seats_per_hold, and sold and total are absent.
+	StockHidden   bool   `json:"stock_hidden,omitempty"`
+	Free          int    `json:"free"` // tickets that are available
 	Held          int    `json:"held"`
 	Paying        int    `json:"paying"`
-	Sold          int    `json:"sold"`
-	Total         int    `json:"total"`
+	Sold          *int   `json:"sold,omitempty"`
+	Total         int    `json:"total,omitempty"`
 	SeatsPerHold  int    `json:"seats_per_hold"`
 	SeatsPerBuyer int    `json:"seats_per_buyer,omitempty"`
 	Identity      string `json:"identity" jsonschema_extras:"enumOf=Identity"`
@@ -69,6 +71,7 @@ type DetailsResponse struct {
 	// Path of the picture on this server.
 	Picture string `json:"picture,omitempty"`
 	Venue   string `json:"venue,omitempty"`
+	City    string `json:"city,omitempty"`
 	Address string `json:"address,omitempty"`
 	// IANA name of the venue's time zone.
 	TimeZone string `json:"time_zone,omitempty"`
@@ -94,6 +97,7 @@ func newDetailsResponse(spec *eventspec.Spec) *DetailsResponse {
 		Show:        d.Show,
 		Description: d.Description,
 		Venue:       d.Venue.Name,
+		City:        d.Venue.City,
 		Address:     d.Venue.Address,
 		TimeZone:    spec.TimeZone.Name,
 		DoorsAt:     at(d.Doors),
@@ -115,6 +119,10 @@ func (s *Service) getEvent(r *server.Request) error {
 func newEventResponse(v *eventcache.View, now time.Time) EventResponse {
 	spec := &v.Event.Spec
 	rules := spec.HoldRules.WithDefaults()
+	disclose := func(tickets int) int {
+		shown, _ := v.Disclose(tickets)
+		return shown
+	}
 	response := EventResponse{
 		ID:               v.Event.ID.String(),
 		Name:             spec.Name,
@@ -125,11 +133,10 @@ func newEventResponse(v *eventcache.View, now time.Time) EventResponse {
 		OpensMs:          spec.Queue.SaleMs,
 		Version:          v.Event.Version,
 		Revision:         uint64(v.Revision),
-		Free:             v.Stock.Free,
-		Held:             v.Stock.Held,
-		Paying:           v.Stock.Paying,
-		Sold:             v.Stock.Sold,
-		Total:            present.TotalSeats(v.Event.Total),
+		StockHidden:      spec.HideStock,
+		Free:             disclose(v.AvailableTickets()),
+		Held:             disclose(v.Stock.Held),
+		Paying:           disclose(v.Stock.Paying),
 		SeatsPerHold:     int(rules.SeatsPerHold),
 		SeatsPerBuyer:    int(rules.SeatsPerBuyer),
 		Identity:         signin.IdentityNames[spec.Queue.Identity],
@@ -140,19 +147,24 @@ func newEventResponse(v *eventcache.View, now time.Time) EventResponse {
 	response.MoreTicketsMs = holdfast.WallMs(v.Event.MoreTicketsAt)
 	response.Tiers = eventcache.Tiers(v.Event)
 	for i := range response.Tiers {
-		response.Tiers[i].Free = &v.Tiers[i].Free
+		response.Tiers[i].Free = new(disclose(v.Available.Tiers[i].Tickets))
 	}
 	for i := range spec.Sections {
 		sec := &spec.Sections[i]
-		n := &v.Sections[i]
 		response.Sections = append(response.Sections, eventcache.Section{
 			Index:   i,
 			Name:    sec.Name,
 			Tier:    int(sec.Tier.Index()),
 			General: sec.General(),
-			Free:    &n.Free,
-			Total:   present.TotalSeats(*n),
+			Free:    new(disclose(v.AvailableIn(holdfast.SectionIndex(i)))),
 		})
+	}
+	if !spec.HideStock {
+		response.Sold = &v.Stock.Sold
+		response.Total = present.TotalSeats(v.Event.Total)
+		for i, n := range v.Sections {
+			response.Sections[i].Total = present.TotalSeats(n)
+		}
 	}
 	for _, a := range spec.Allocations {
 		response.Allocations = append(response.Allocations, a.Name)

@@ -5,8 +5,10 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -118,29 +120,56 @@ func (s *Service) completeEventView(p *server.PageRequest, v page.EventView, fra
 	if d.Starts.IsSet() {
 		v.Calendar = calendarPath(spec)
 	}
-	v.Structured = s.structuredData(p)
 	v.OtherDates = s.otherDates(p)
 	v.Draw = queuehttp.DrawFacts(p)
 	v.Phases = present.Phases(p)
+	v.Structured = s.structuredData(p, &v)
 	v.Results = ballotResults(p, v.Sale)
 	v.Extras = present.Extras(p, nil)
 	return v
 }
 
 // structuredData returns the event's structured data for search engines.
-func (s *Service) structuredData(p *server.PageRequest) map[string]any {
+func (s *Service) structuredData(p *server.PageRequest, v *page.EventView) map[string]any {
 	spec := &p.View.Event.Spec
 	site := s.cfg.PublicURL
 	picture := ""
 	if spec.Details.Picture.Width > 0 {
 		picture = site + eventinfo.PicturePath(spec)
 	}
-	var offers []eventinfo.Offer
-	for _, t := range present.Tiers(p) {
-		offers = append(offers, eventinfo.Offer{Name: t.Name, Price: t.Price, Available: t.Free > 0,
-			MoreLater: !p.View.Event.MoreTicketsAt.IsZero()})
+	return eventinfo.StructuredData(spec, site+"/e/"+url.PathEscape(spec.Name), picture, publicOffers(v, p.Now()))
+}
+
+// publicOffers tells search engines what the page tells a visitor without an access code.
+func publicOffers(v *page.EventView, now time.Time) (offers []eventinfo.Offer) {
+	sale := &v.Sale
+	if sale.State == holdfast.SaleClosed {
+		return nil
 	}
-	return eventinfo.StructuredData(spec, site+"/e/"+url.PathEscape(spec.Name), picture, offers)
+	opensMs := sale.OpensMs
+	if len(v.Phases) > 0 {
+		opensMs = 0
+	}
+	if at := slices.IndexFunc(v.Phases, func(p page.Phase) bool { return !p.ForCodes && !p.ForInvited && p.Ballot == nil }); at >= 0 {
+		opensMs = v.Phases[at].OpensMs
+	}
+	for _, t := range v.Tiers {
+		offer := eventinfo.Offer{Name: t.Name, Price: t.Price}
+		switch {
+		case sale.State == holdfast.SaleDraft || sale.Presale || sale.Ballot != nil:
+			if opensMs > now.UnixMilli() {
+				offer.ValidFromMs = opensMs
+			}
+		case t.Free > 0 && sale.State == holdfast.SaleOpen:
+			offer.Availability = eventinfo.InStock
+		case t.Free > 0 || sale.MoreMs != 0 || sale.Free == 0 && sale.Reserved() > 0:
+			offer.Availability = eventinfo.OutOfStock
+		default:
+			offer.Availability = eventinfo.SoldOut
+		}
+		offers = append(offers, offer)
+	}
+	return offers
 }
 
 func calendarPath(spec *eventspec.Spec) string {
@@ -150,11 +179,10 @@ func calendarPath(spec *eventspec.Spec) string {
 // calendarFile serves the event as an iCalendar file.
 func (s *Service) calendarFile(r *server.Request) error {
 	view := r.Event.Summary(s.cfg.Now())
-	address := s.cfg.PublicURL + "/e/" + url.PathEscape(r.Event.Ref.Name)
 	l := r.Language()
 	days, _ := strconv.ParseUint(r.FormValue("days"), 10, holdfast.DaysMax) // a holdfast.DaySet; anything else means all
 	spec := eventinfo.OnDays(r.LookUpBrand().Spec(l, &view.Event.Spec), holdfast.DaySet(days))
-	file := eventinfo.Calendar(spec, address, view.Event.Version, s.cfg.Now(), l)
+	file := eventinfo.Calendar(eventinfo.CalendarEntries(spec), s.cfg.PublicURL, s.cfg.Now(), l)
 	if file == nil {
 		return apierror.NotFound("calendar entry")
 	}

@@ -190,13 +190,7 @@ func (s *Service) listedShow(p *server.PageRequest, dates []*holdfast.EventSumma
 		}
 		v := event.Summary(s.cfg.Now())
 		date := page.ListedEvent{EventHead: present.EventHeadOf(p, &v.Event.Spec), Sale: present.SaleOf(&v, s.cfg.Now())}
-		for i, tier := range v.Event.Spec.Tiers {
-			price := v.Event.FullPrice(holdfast.TierIndex(i), 0)
-			isLowest := date.From.Currency == "" || price.AmountMinor < date.From.AmountMinor
-			if !tier.Extra && !tier.Removed && isLowest {
-				date.From = price
-			}
-		}
+		date.From, _ = present.PriceRange(v.Event, v.Geometry.Offered)
 		if len(show.Dates) == 0 {
 			show.EventHead = date.EventHead
 		}
@@ -204,6 +198,11 @@ func (s *Service) listedShow(p *server.PageRequest, dates []*holdfast.EventSumma
 			show.Where = ""
 		}
 		show.Dates = append(show.Dates, date)
+	}
+	for i := range show.Dates {
+		if show.Where != "" { // it is said once for all dates
+			show.Dates[i].Venue = ""
+		}
 	}
 	return show
 }
@@ -221,5 +220,11 @@ func (s *Service) otherDates(p *server.PageRequest) []page.ListedEvent {
 	}
 	isThisDate := func(e *holdfast.EventSummary) bool { return e.ID == p.Event.Ref.ID }
 	dates := slices.DeleteFunc(slices.Clone(index.datesOf[spec.ShowName()]), isThisDate)
-	return s.listedShow(p, dates, eventspec.DatesMax).Dates
+	show := s.listedShow(p, dates, eventspec.DatesMax)
+	if show.Where != "" && show.Where != present.EventHead(p).Where {
+		for i := range show.Dates {
+			show.Dates[i].Venue = show.Venue
+		}
+	}
+	return show.Dates
 }

@@ -36,6 +36,7 @@ func (s *Service) Routes() (routes server.Routes) {
 		OnUnknownEvent: s.redirectToShow,
 	})
 	routes.Add("GET /e/{event}/dates", server.Viewer, server.Page(s.showPage))
+	routes.Add("GET /e/{event}/total", server.Viewer, s.totalText)
 	routes.Add("GET /e/{event}/calendar.ics", server.Arrival, s.calendarFile)
 	routes.Add("GET /e/{event}/picture", server.Arrival, s.pictureFile)
 	routes.Add("POST /e/{event}/code", server.Arrival, server.Form(s.codeForm))

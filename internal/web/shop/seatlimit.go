@@ -33,7 +33,8 @@ func (s *Service) limitSeats(r *server.Request, ref client.HoldRef,
 	}
 	now := s.cfg.Now()
 	perHold := int(r.Event.Spec().HoldRules.WithDefaults().SeatsPerHold)
-	free := r.Event.Summary(now).Stock.Free / s.cfg.Frontends
+	v := r.Event.Summary(now)
+	free := v.AvailableTickets() / s.cfg.Frontends
 	count = min(count, perHold) // the shard refuses larger requests anyway
 	taken, ok := s.cfg.Holds.Take(r.Event.Ref.ID, r.Address, ref.Hold, count, free, max(seatsPerNetworkMin, perHold), now)
 	if !ok && count <= usualSeatsMax && s.hasWeightedTurn(r, ref.Buyer) {

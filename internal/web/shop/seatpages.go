@@ -84,10 +84,11 @@ func completeSeatsView(p *server.PageRequest, v page.SeatsView, held holdfast.Ho
 	v.PriceTypes = present.PriceTypes(p, 0, nil)
 	v.PerHold = present.SeatsPerHold(p)
 	v.RemainingLimit = -1
+	v.StockHidden = spec.HideStock
 	v.Accessible = spec.Accessible.Allocation != holdfast.Public
 	v.AcceptsCode = acceptsCode(spec)
 	if v.Event.NoSeats {
-		v.Kinds = ticketKinds(p, &v, held)
+		addTicketList(p, &v, held)
 	}
 	return v
 }
@@ -184,18 +185,18 @@ func holdFormRequests(p *server.PageRequest) (requests []*CreateHoldRequest) {
 
 // formCounts returns the counts that the form gives to sections without numbered seats: those of the ticket list, or that
 // of the one section that the buyer has chosen on the map.
-func formCounts(p *server.PageRequest) map[holdfast.SectionIndex]int {
+func formCounts(p *server.PageRequest) ticketCounts {
 	if p.PostFormValue("count") != "" && p.PostFormValue("section") == "" {
 		return nil
 	}
 	sections := present.Sections(p)
-	counts := typedCounts(p.PostForm, sections)
+	counts := typedCounts(p, p.PostForm)
 	best := readBestSeatsForm(p.Request)
 	for _, section := range sections {
 		isChosen := best.Section != nil && *best.Section == int(section.Index)
 		hasPrice := best.Tier == nil || *best.Tier == int(section.Tier)
 		if section.General && isChosen && hasPrice && best.Count > 0 {
-			counts[section.Index] = best.Count
+			counts[section.Index] = []int{best.Count}
 		}
 	}
 	return counts
@@ -238,9 +239,9 @@ func (s *Service) holdForm(p *server.PageRequest) error {
 	switch {
 	case errors.Is(err, holdfast.SessionRequired):
 		return s.redirectWithoutSession(p, err)
-	case errors.Is(err, holdfast.SoldOut) && isList && p.View.Stock.Free > 0:
-		p.SetNotice(page.NoticeRefusal, p.Locale.Text("Not that many tickets are left. Nothing was changed. Please choose again."))
-		return p.Redirect("/seats" + countsQuery(counts))
+	case errors.Is(err, holdfast.SoldOut) && isList && p.View.AvailableTickets() > 0:
+		p.SetNotice(page.NoticeRefusal, shortageText(p, open, counts))
+		return p.Redirect("/seats" + countsQuery(p, counts))
 	case errors.Is(err, holdfast.SoldOut) && hasFreeSeats(p, seatRequest(p.Request)):
 		p.SetNotice(page.NoticeRefusal, p.Locale.Text("No seats match. Try fewer tickets or another price."))
 		return p.Redirect("/seats" + seatQuery(p.Request))
@@ -248,7 +249,7 @@ func (s *Service) holdForm(p *server.PageRequest) error {
 	case errors.Is(err, holdfast.SoldOut) && s.mayJoinWaitlist(p, p.View.Event.Spec.Queue.Enabled):
 		return p.RedirectError(err, "/waitlist"+seatQuery(p.Request))
 	case err != nil && isList:
-		return p.RedirectError(err, "/seats"+countsQuery(counts))
+		return p.RedirectError(err, "/seats"+countsQuery(p, counts))
 	case err != nil:
 		return p.RedirectError(err, "/seats")
 	}
@@ -257,14 +258,18 @@ func (s *Service) holdForm(p *server.PageRequest) error {
 		p.SetNotice(page.NoticeInfo, p.Locale.Text("These seats replace those that you had chosen before."))
 	}
 	p.SetCookie(CookieHold, h.ID.String(), server.VisitorLife)
+	if err := s.setListPriceTypes(p, h, counts); err != nil {
+		return p.RedirectError(err, "/checkout") // the tickets are held, and it offers the price types again
+	}
 	return p.Redirect("/checkout")
 }
 
 // hasFreeSeats reports whether the event, and the section and the tier that were asked for, each have free seats. A
 // buyer then needs another choice rather than the waitlist.
 func hasFreeSeats(p *server.PageRequest, asked page.SeatRequest) bool {
-	free := func(counts []holdfast.Counts, i int) bool { return i >= len(counts) || counts[i].Free > 0 }
-	return p.View.Stock.Free > 0 && free(p.View.Sections, int(asked.Section)) && free(p.View.Tiers, int(asked.Tier))
+	v := &p.View
+	return v.AvailableTickets() > 0 && (int(asked.Section) >= len(v.Sections) || v.AvailableIn(asked.Section) > 0) &&
+		(int(asked.Tier) >= len(v.Tiers) || v.Available.Tiers[asked.Tier].Tickets > 0)
 }
 
 func (s *Service) releaseForm(p *server.PageRequest) error {

@@ -132,7 +132,7 @@ func (s *Service) wishedDates(r *server.Request, w *seatwish.Wish) (dates []*eve
 	most := len(dates) + otherDatesMax
 	for _, date := range r.Event.RoomDates() {
 		v := date.Summary(s.cfg.Now())
-		hasRoom := v.Sale == holdfast.SaleOpen && v.Stock.Free >= w.TicketCount()
+		hasRoom := v.Sale == holdfast.SaleOpen && v.AvailableTickets() >= w.TicketCount()
 		if w.OrAnyDate && hasRoom && len(dates) < most && !slices.Contains(dates, date) {
 			dates = append(dates, date)
 		}

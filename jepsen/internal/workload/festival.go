@@ -128,7 +128,7 @@ func (s *script) raceForDays(winners []*racer) []*racer {
 	s.retry("read the event", func(ctx context.Context) error {
 		e, err := s.Client.Event(ctx, s.event)
 		if err == nil {
-			s.expect("tickets taken and free", []int{e.Total.Held + e.Total.Sold, e.Total.Free}, []int{len(winners), 0})
+			s.expect("tickets taken and available", []int{e.Total.Held + e.Total.Sold, e.Available.Total.Tickets}, []int{len(winners), 0})
 		}
 		return err
 	})

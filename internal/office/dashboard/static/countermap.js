@@ -16,7 +16,7 @@ export function newCounterMap(root, document, press) {
   function lines(seat) {
     const row = hall.rowOf[seat], tier = hall.tier[seat];
     return [
-      `${row.section.name}, row ${row.label}, seat ${hall.number(row, row.units.indexOf(seat))}`,
+      `${row.section.name}, ${row.named ? '' : 'row '}${row.label}, seat ${hall.number(row, row.units.indexOf(seat))}`,
       `${price(tier)}, ${hall.tiers[tier].name}${ACCESS[hall.access[seat]]}: ${TEXTS[letters[seat]] ?? ""}`,
     ];
   }

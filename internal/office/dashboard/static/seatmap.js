@@ -1,4 +1,4 @@
-// Improves the map for marking seats: dragging marks many, a row's label marks the row, and the map is one stop of the
+// Improves the map for marking seats: dragging a box marks many, a row's label marks the row, and the map is one stop of the
 // Tab key, with the arrow keys inside. Each change sends the event "change" to the form, as a click does.
 const map = document.querySelector(".seatmap");
 const seats = [...map.querySelectorAll("input:enabled")];
@@ -12,28 +12,73 @@ function count() {
   const n = seats.filter((seat) => seat.checked).length;
   document.getElementById("marked").textContent = n
     ? `${n} ${n === 1 ? "seat" : "seats"} marked`
-    : "Click seats, drag across them, or click a row's label.";
+    : "Click seats, drag a box around them, or click a row's label.";
 }
 map.addEventListener("change", count);
 count();
 
-let drag = null; // the seat at which the mouse went down, and what it becomes
-map.onpointerdown = ({ target, pointerType }) => {
-  drag = pointerType === "mouse" && seats.includes(target) ? { from: target, marked: !target.checked } : null;
+const svg = map.querySelector("svg");
+const at = (seat) => [seat.parentNode.x.baseVal.value, seat.parentNode.y.baseVal.value];
+const toggle = (some) => some.length && mark(some, !some.every((seat) => seat.checked));
+const seatsIn = (...rows) => rows.flatMap((row) => [...row.querySelectorAll("input:enabled")]);
+const rowsOf = (section) => [...svg.querySelectorAll("g")].filter((row) => row.dataset.section === section);
+
+// Dragging draws a box, and marks the seats that it touches. If it begins on a marked seat, it unmarks them.
+const band = document.createElementNS(svg.namespaceURI, "rect");
+band.setAttribute("class", "band");
+const point = ({ clientX, clientY }) => new DOMPoint(clientX, clientY).matrixTransform(svg.getScreenCTM().inverse());
+const seatSize = 24, dragMin = 8;
+let drag = null, dragged = false;
+svg.onpointerdown = (event) => {
+  dragged = false;
+  if (event.pointerType !== "mouse" || event.button !== 0) return;
+  drag = { from: point(event), marked: !event.target.checked, before: seats.map((seat) => seat.checked), places: seats.map(at) };
 };
-map.onpointerover = ({ target, buttons }) => {
+map.onpointermove = (event) => {
+  if (!drag || event.buttons !== 1) return;
+  const to = point(event), { from } = drag;
+  const box = { x: Math.min(from.x, to.x), y: Math.min(from.y, to.y), width: Math.abs(to.x - from.x), height: Math.abs(to.y - from.y) };
+  dragged ||= Math.max(box.width, box.height) > dragMin;
+  if (!dragged) return;
+  for (const [name, value] of Object.entries(box)) band.setAttribute(name, value);
+  svg.append(band);
+  drag.places.forEach(([x, y], i) => {
+    const inside = x + seatSize > box.x && x < box.x + box.width && y + seatSize > box.y && y < box.y + box.height;
+    seats[i].checked = inside ? drag.marked : drag.before[i];
+  });
+};
+addEventListener("pointerup", () => {
+  const marked = drag && dragged && seats.filter((seat) => seat.checked);
+  drag = null;
+  band.remove();
+  if (!marked) return;
+  setTimeout(() => { // after the click that ends a drag within one seat
+    mark(seats, false);
+    mark(marked, true);
+  });
+});
+map.onpointerover = ({ target }) => {
   if (target.matches("input")) target.title = target.ariaLabel;
-  if (drag && buttons === 1 && target !== drag.from && seats.includes(target)) mark([drag.from, target], drag.marked);
 };
-addEventListener("pointerup", () => (drag = null));
 map.onclick = ({ target }) => {
-  const row = target.matches("g text") ? [...target.parentNode.querySelectorAll("input:enabled")] : [];
-  if (row.length) mark(row, !row.every((seat) => seat.checked));
+  if (!dragged && target.matches("g text")) toggle(seatsIn(target.parentNode));
 };
 
+// The boxes for whole sections also mark what the map shows of them.
+for (const box of document.querySelectorAll('[name="section"][data-name]')) {
+  box.addEventListener("change", () => mark(seatsIn(...rowsOf(box.dataset.name)), box.checked));
+}
+map.addEventListener("change", () => {
+  for (const box of document.querySelectorAll('[name="section"][data-name]:checked')) {
+    box.checked = seatsIn(...rowsOf(box.dataset.name)).every((seat) => seat.checked);
+  }
+});
+
 const directions = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] };
-const at = (seat) => [seat.parentNode.x.baseVal.value, seat.parentNode.y.baseVal.value];
 map.onkeydown = (event) => {
+  const row = event.target.closest("g"), key = event.ctrlKey || event.metaKey || event.altKey ? "" : event.key.toLowerCase();
+  if (row && key === "r") toggle(seatsIn(row));
+  if (row && key === "s") toggle(seatsIn(...rowsOf(row.dataset.section)));
   const direction = directions[event.key];
   if (!direction || !seats.includes(event.target)) return;
   event.preventDefault();
@@ -44,6 +89,7 @@ map.onkeydown = (event) => {
     const ahead = dx * direction[0] + dy * direction[1], aside = Math.abs(dx * direction[1] + dy * direction[0]);
     if (ahead > 0 && ahead + 3 * aside < least) [best, least] = [seat, ahead + 3 * aside];
   }
+  if (event.shiftKey) mark([event.target, best], true);
   best.focus();
 };
 const onlyStop = (stop) => seats.forEach((seat) => (seat.tabIndex = seat === stop ? 0 : -1));

@@ -62,12 +62,18 @@ func ballots() []State {
 		opened("form", func(v *page.BallotView) {
 			v.Entrant = page.Entrant{Known: true}
 			v.Form = &page.BallotForm{Wish: wishForm(), NeedsCode: true}
-			v.Form.Wish.Dates = []page.EventHead{Head(), {Name: "moonlight-2", When: "Sunday, 13 June 2027, 18:00"}}
+			v.Form.Wish.Dates = []page.WishDate{
+				{Name: "moonlight", When: Head().When, Venue: "Leeds, City Hall", From: euros(4500), To: euros(9100)},
+				{Name: "moonlight-2", When: "Sunday, 13 June 2027, 18:00", Venue: "York, Barbican", From: euros(5000), To: euros(5000)},
+			}
+			v.Form.Wish.DatesDiffer = true
+			v.Form.Wish.Travels = true
+			v.Form.Wish.OrAnyDate = false
 		}),
 		opened("entered", func(v *page.BallotView) {
 			enter(v, holdfast.BallotEntered)
 			v.Form = &page.BallotForm{Wish: wishForm(), AcceptsCode: true}
-			v.Form.Wish.Dates = []page.EventHead{Head()}
+			v.Form.Wish.Dates = []page.WishDate{{Name: "moonlight", When: Head().When}}
 		}),
 		in(holdfast.BallotClosed)("closed", asIs),
 		in(holdfast.BallotSealed)("sealed", func(v *page.BallotView) {

@@ -70,11 +70,11 @@ func euros(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: mino
 const instant = 1_812_700_800_000 // 11 June 2027, 08:00 UTC
 
 func open() page.Sale {
-	return page.Sale{State: holdfast.SaleOpen, Free: 1204, Held: 188, Paying: 31, Total: 2840}
+	return page.Sale{State: holdfast.SaleOpen, Stock: page.Stock{Free: 1204}, Held: 188, Paying: 31, Total: 2840}
 }
 
 func soon() page.Sale {
-	return page.Sale{State: holdfast.SaleDraft, OpensInMs: 5_000_000, OpensMs: instant, Free: 2840, Total: 2840}
+	return page.Sale{State: holdfast.SaleDraft, OpensInMs: 5_000_000, OpensMs: instant, Stock: page.Stock{Free: 2840}, Total: 2840}
 }
 
 // Tiers returns the price categories of the sample event.
@@ -84,22 +84,22 @@ func Tiers() []page.Tier {
 			Index:       0,
 			Name:        "Stalls",
 			Price:       euros(8900),
-			Free:        312,
+			Stock:       page.Stock{Free: 312},
 			Total:       900,
 			Step:        "Early bird",
 			StepUntilMs: instant,
 			Zone:        Head().Zone,
 			Others:      PriceTypes()[1:],
 		},
-		{Index: 1, Name: "Circle", Price: euros(6400), Free: 492, Total: 1100},
+		{Index: 1, Name: "Circle", Price: euros(6400), Stock: page.Stock{Free: 492}, Total: 1100},
 		{
 			Index: 2,
 			Name:  "Balcony",
 			Price: euros(3900),
-			Free:  0,
+			Stock: page.Stock{Free: 0},
 			Total: 440,
 		},
-		{Index: 3, Name: "Standing", Price: euros(4500), Free: 400, Total: 400},
+		{Index: 3, Name: "Standing", Price: euros(4500), Stock: page.Stock{Free: 400}, Total: 400},
 	}
 }
 
@@ -120,7 +120,7 @@ func Sections() []page.Section {
 			Tier:    holdfast.TierIndex(tier),
 			From:    euros(price),
 			To:      euros(price),
-			Free:    free,
+			Stock:   page.Stock{Free: free},
 			Total:   total,
 			General: general,
 		}

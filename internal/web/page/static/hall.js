@@ -10,7 +10,7 @@ export const around = (x, y, far) => [x - far, y - far, x + far, y + far];
 // readHall takes the API's map document, and adds to it.
 export function readHall(hall) {
   const n = hall.units, x = new Float32Array(n), y = new Float32Array(n), rowOf = new Array(n);
-  const tier = new Uint8Array(n), access = new Uint8Array(n), match = new Uint8Array(n), mine = new Set();
+  const tier = new Uint8Array(n), access = new Uint8Array(n), match = new Uint8Array(n), restricted = new Set(), mine = new Set();
   for (const s of hall.sections) {
     s.rows ??= (s.runs || []).map(run => ({ first: run.first, seats: run.count, tier: s.tier }));
     for (const row of s.rows) {
@@ -31,6 +31,7 @@ export function readHall(hall) {
       row.box = boxOf(course.map(corner => corner.slice(1)));
       for (const i of row.companions || []) access[units[i]] = 1;
       for (const i of row.wheelchairs || []) access[units[i]] = 2;
+      for (const i of row.restricted_view || []) restricted.add(units[i]);
     }
   }
   const shapes = hall.shapes || [], drawn = hall.sections.filter(s => s.points), areas = [...shapes, ...drawn];
@@ -79,6 +80,6 @@ export function readHall(hall) {
   }
 
   const number = (row, i) => String(row.labels?.[i] ?? row.number + i);
-  return Object.assign(hall, { x, y, rowOf, tier, access, match, mine, pending: [], shapes, drawn, rowsIn, nearest, filter, number,
+  return Object.assign(hall, { x, y, rowOf, tier, access, restricted, match, mine, pending: [], shapes, drawn, rowsIn, nearest, filter, number,
     states: new Uint8Array(n), box: boxOf(areas.flatMap(area => area.points)), stage: shapes.find(s => s.stage) });
 }

@@ -144,6 +144,7 @@ export function newPainter(canvas, hall, note) {
       c.fillStyle = colour[faint ? 'text' : 'on-tier'];
       c.fillText(text, x[u] * k + ox, (y[u] + 0.6) * k + oy, 16 * k);
       if (hall.access[u]) c.fillRect((x[u] - 4) * k + ox, (y[u] + 5.5) * k + oy, 8 * k, k);
+      if (hall.restricted.has(u)) c.fillRect((x[u] - 4) * k + ox, (y[u] - 6.5) * k + oy, 8 * k, 1.5 * k);
     }
     font(Math.max(Math.min(12 * k, 14 * dpr), Math.min(9 * dpr, 24 * k)));
     if (pitch >= 6) for (const row of rows) for (const side of [0, 1]) write(row.label, endOf(hall, row, side), 'muted');

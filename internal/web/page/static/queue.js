@@ -34,7 +34,7 @@ function show(entry) {
   entry.tiers.forEach((tier, i) => {
     const price = $(`[data-tier-price="${i}"]`), free = $(`[data-tier-free="${i}"]`);
     if (price && tier.price_minor) price.textContent = money(tier.price_minor, root().dataset);
-    if (free) free.textContent = tier.free ? count(tier.free) : t('none');
+    if (free) free.textContent = tier.or_more ? t('yes') : tier.free ? count(tier.free) : t('none');
   });
   const bar = $('progress[data-show=progress]');
   if (bar) Object.assign(bar, { max: entry.position + 1, value: entry.called_up_to });

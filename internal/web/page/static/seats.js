@@ -14,12 +14,18 @@ const roundPrice = minor => {
   return whole % 1 ? price(minor) : money(whole, { ...root.dataset, decimals: 0 });
 };
 const tierOf = u => hall.tiers[hall.tier[u]];
-const available = s => s.free ? t('{Free} available', { Free: count(s.free) }) : t('No seats match');
+const stock = n => 'stockHidden' in root.dataset && n >= perHold ? t('Available') : t('{Free} available', { Free: count(n) });
+const available = s => s.free ? stock(s.free) : t('No seats match');
+const viewNote = u => hall.restricted.has(u) ? ` (${t('restricted view')})` : '';
 
 function name(u) {
   const row = hall.rowOf[u], s = row.section;
-  return s.general ? s.name : t('{section}, row {row}, seat {seat}', { section: s.name, row: row.label, seat: hall.number(row, row.units.indexOf(u)) });
+  if (s.general) return s.name;
+  const place = { section: s.name, row: row.label, seat: hall.number(row, row.units.indexOf(u)) };
+  return (row.named ? t('{section}, {row}, seat {seat}', place) : t('{section}, row {row}, seat {seat}', place)) + viewNote(u);
 }
+
+const names = units => units.map(name).join('; ');
 
 function stateOf(u) {
   if (hall.mine.has(u)) return ['mine', t('your seat, press to remove it')];
@@ -137,8 +143,9 @@ function followStream() {
 // heldSeat returns a seat's entry in the list of reserved seats. seats.html has the same.
 function heldSeat(seat) {
   const types = seat.extra ? [] : seat.price_types || tierOf(seat.index).price_types || [], label = name(seat.index);
-  const place = seat.row ? t('Row {row}, seat {seat}', { row: seat.row, seat: seat.number }) : sectionOf(seat.index).name;
-  const entry = el('li', { 'data-seat': seat.index }, el('span', {}, el('strong', {}, place), el('small', {}, seat.row ? sectionOf(seat.index).name : '')));
+  const row = hall.rowOf[seat.index], at = { row: seat.row, seat: seat.number };
+  const place = !seat.row ? row.section.name : row.named ? t('{row}, seat {seat}', at) : t('Row {row}, seat {seat}', at);
+  const entry = el('li', { 'data-seat': seat.index }, el('span', {}, el('strong', {}, place), el('small', {}, seat.row ? row.section.name + viewNote(seat.index) : '')));
   if (types.length > 1 && types.some(type => type.name === seat.price_type)) {
     entry.append(el('select', { 'aria-label': t('Ticket type for {seat}', { seat: label }) },
       ...types.map(type => new Option(`${price(type.price_minor)} · ${$(`[data-type="${type.index}"]`)?.textContent ?? type.name}`, type.index, false, type.name === seat.price_type))));
@@ -204,8 +211,10 @@ async function reserve(wanted, changed) {
   if (r.ok) {
     dismiss();
     setHold(release ? null : r.body);
-    return announce(release ? t('You have no reserved seats now.') : t(hall.mine.has(changed[0]) ? t('Reserved: {seats}. You have {count} reserved, total {total}.') : t('Removed: {seats}. You have {count} reserved, total {total}.'),
-      { seats: changed.map(name).join('; '), count: hall.mine.size, total: $('#held-total').textContent }));
+    const now = { seats: names(changed), count: hall.mine.size, total: $('#held-total').textContent };
+    return announce(release ? t('You have no reserved seats now.') : hall.mine.has(changed[0])
+      ? t('Reserved: {seats}. You have {count} reserved, total {total}.', now)
+      : t('Removed: {seats}. You have {count} reserved, total {total}.', now));
   }
   if (code === 'seat_restricted' && !body.accessible && changed.some(u => hall.access[u])) {
     return say(t('This place is kept for wheelchair users and their companions.'), t('We need a wheelchair space'), () => {
@@ -214,9 +223,9 @@ async function reserve(wanted, changed) {
       inTurn(() => reserve(wanted, changed));
     });
   }
-  const why = unavailable.length ? t('Just reserved by another buyer: {seats}.', { seats: unavailable.map(name).join('; ') }) : unfinished ? singleSeat : errorMessage(r);
+  const why = unavailable.length ? t('Just reserved by another buyer: {seats}.', { seats: names(unavailable) }) : unfinished ? singleSeat : errorMessage(r);
   if (!alternatives.length) return say(why);
-  say(`${why} ${t('Nearest available: {seats}.', { seats: alternatives.map(name).join('; ') })}`, t('Reserve these instead'),
+  say(`${why} ${t('Nearest available: {seats}.', { seats: names(alternatives) })}`, t('Reserve these instead'),
     () => inTurn(() => reserve(alternatives, alternatives))); // they replace the whole choice
 }
 
@@ -290,13 +299,14 @@ root.addEventListener('change', ({ target }) => {
   $('.sections').append(...hall.sections.filter(s => s.listed).sort((a, b) => !a.free - !b.free).map(s => s.listed.closest('li')));
   // The search for the best seats must not be limited to a section that the new filter rules out.
   if (hall.sections[fields.section?.value]?.free === 0) open();
-  announce(t('{Free} available', { Free: count(hall.drawn.reduce((n, s) => n + s.free, 0)) }));
+  announce(stock(hall.drawn.reduce((n, s) => n + s.free, 0)));
 });
 
 const [plan, seats] = await Promise.all([load('/map'), load('/seats')]);
 if (plan && seats) {
   hall = readHall(plan);
   setStates(seats);
+  $('#restricted-view').hidden = !hall.restricted.size;
   for (const entry of $$('#held-units li:has(.remove)')) if (sectionOf(entry.dataset.seat)) hall.mine.add(Number(entry.dataset.seat));
   // The page has the names in the buyer's language.
   for (const e of $$('[data-free]')) Object.assign(hall.sections[e.dataset.free] || {}, { listed: e, name: e.previousElementSibling.textContent });

@@ -1,0 +1,294 @@
+package fsm
+
+// This file stores what an organizer has written for a show, and derives the descriptions of its dates from that. No
+// other rule reads the record. See docs/decisions/0128-a-show-is-a-record.md.
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/protocol/codec"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/frame"
+	"github.com/holdfast-db/holdfast/internal/state/invariant"
+)
+
+// showRecord is what the dates of a show share. It is replaced, never changed. Each date that follows it points to it, so it
+// is offloaded and migrates with them, and leaves the memory with the last.
+type showRecord struct {
+	Version uint32         `cbor:"1,keyasint,omitzero"`
+	Spec    eventspec.Spec `cbor:"2,keyasint"`
+}
+
+// dateRecord has the overrides of one date. It is replaced, never changed.
+type dateRecord struct {
+	// Date has neither a name nor times: the event's spec has those, also after a postponement.
+	Date eventspec.Date        `cbor:"1,keyasint"`
+	Plan eventspec.SeatingPlan `cbor:"2,keyasint"` // the one that Date names, if any
+}
+
+func newDateRecord(show *eventspec.Show, d eventspec.Date) *dateRecord {
+	r := &dateRecord{Date: eventspec.Date{Venue: d.Venue, TimeZone: d.TimeZone, Plan: d.Plan, Prices: d.Prices,
+		Allocations: d.Allocations}}
+	if plan := show.Plan(d.Plan); plan != nil {
+		r.Plan = *plan
+	}
+	return r
+}
+
+// recordOf returns the newest record that a date of the event's show has in memory, or nil.
+func (s *state) recordOf(e *event) (newest *showRecord) {
+	for _, date := range s.showOf(e) {
+		if date.show != nil && (newest == nil || date.show.Version > newest.Version) {
+			newest = date.show
+		}
+	}
+	return newest
+}
+
+// setRecord gives a record to the dates of the event's show that follow one.
+func (s *state) setRecord(e *event, r *showRecord) {
+	for _, date := range s.showOf(e) {
+		if date.overrides != nil {
+			date.show = r
+		}
+	}
+}
+
+// touchRecord raises the version of the record that a date follows, if any, because that date has changed by itself.
+func (s *state) touchRecord(e *event) {
+	if e.overrides != nil {
+		r := s.recordOf(e)
+		s.setRecord(e, &showRecord{Version: r.Version + 1, Spec: r.Spec})
+	}
+}
+
+// overrideVenue makes a date keep a venue, whatever becomes of the show's.
+func (s *state) overrideVenue(e *event, venue eventspec.Venue) {
+	if e.overrides != nil {
+		e.overrides = new(*e.overrides)
+		e.overrides.Date.Venue = venue
+		s.touchRecord(e)
+	}
+}
+
+// overrideAllocation makes a date keep seats in an allocation, or on public sale, when its show is edited.
+func (s *state) overrideAllocation(e *event, seats map[seatKey]bool, name string) {
+	if e.overrides == nil {
+		return
+	}
+	s.touchRecord(e)
+	show := eventspec.Show{Spec: e.show.Spec, Dates: []eventspec.Date{e.overrides.Date}}
+	if e.overrides.Date.Plan != "" {
+		show.Plans = []eventspec.SeatingPlan{e.overrides.Plan}
+	}
+	if show.ValidateParts() != nil {
+		return
+	}
+	shared := show.SharedOn(&show.Dates[0])
+	var units []holdfast.SeatIndex
+	for _, seat := range describedSeats(&shared, shared.FreshLayout(), seats) {
+		units = append(units, seat.unit)
+	}
+	// A past date can have an allocation that the show has lost. No edit reaches such a date.
+	if date, err := show.Allocate(show.Dates[0], units, name); err == nil {
+		e.overrides = &dateRecord{Date: date, Plan: e.overrides.Plan}
+	}
+}
+
+// putShow plans the update of every listed date before it changes any.
+func (m *Machine) putShow(c *command.PutShow) holdfast.Outcome {
+	e := m.liveEvent(c.Event)
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+	puts := c.ForEachDate()
+	if outcome := m.checkDatesOf(e, c); outcome != holdfast.OK {
+		return outcome
+	}
+	old := cmp.Or(m.state.recordOf(e), &showRecord{})
+	same := old.Version != 0 && eventspec.SameShared(old.Spec, c.Show.Spec)
+	updates := make([]*update, len(puts))
+	overrides := make([]*dateRecord, len(puts))
+	for i, put := range puts {
+		date := m.event(put.Event)
+		updates[i] = m.planUpdate(date, &put.Spec)
+		overrides[i] = newDateRecord(&c.Show, c.Show.Dates[i])
+		same = same && updates[i].same && date.overrides != nil && eventspec.Equal(date.overrides, overrides[i])
+	}
+	switch {
+	case same:
+		return holdfast.OK
+	case c.ExpectedVersion != old.Version:
+		return holdfast.EventChanged
+	}
+	if outcome := m.checkUpdates(e, c, puts, updates); outcome != holdfast.OK {
+		return outcome
+	}
+
+	version := max(old.Version, e.version) + 1 // so it differs from each version that the show had without a record
+	m.state.releaseMisfits(e, &old.Spec, &c.Show.Spec)
+	for i, put := range puts {
+		date := m.event(put.Event)
+		date.overrides = overrides[i]
+		if updates[i].same {
+			continue
+		}
+		m.auditDate(date, put)
+		refusal := m.planCodes(date, updates[i]) // again, because the dates before it have changed the table
+		invariant.Require(refusal == nil, "the codes of a date no longer fit")
+		m.applyUpdate(date, updates[i])
+	}
+	m.state.setRecord(e, &showRecord{Version: version, Spec: c.Show.Spec})
+	return holdfast.OK
+}
+
+// releaseMisfits ends the link to the record for each date whose overrides refer to something that its next version lacks.
+// Unless the command lists it again, such a date, usually a past one, keeps its description as its own.
+func (s *state) releaseMisfits(e *event, old, next *eventspec.Spec) {
+	sameName := func(a, b eventspec.Tier) bool { return a.Name == b.Name }
+	keepsTiers := slices.EqualFunc(old.Tiers, next.Tiers[:min(len(old.Tiers), len(next.Tiers))], sameName)
+	keepsSeats := eventspec.Equal(old.Sections, next.Sections)
+	lacksTier := func(own eventspec.TierPrice) bool {
+		return !slices.ContainsFunc(next.Tiers, func(t eventspec.Tier) bool { return t.Name == own.Tier })
+	}
+	lacksAllocation := func(own eventspec.Allocation) bool {
+		return own.Name != eventspec.PublicName &&
+			!slices.ContainsFunc(next.Allocations, func(a eventspec.Allocation) bool { return a.Name == own.Name })
+	}
+	for _, date := range s.showOf(e) {
+		if date.overrides == nil {
+			continue
+		}
+		own := &date.overrides.Date
+		planFits := keepsTiers
+		if own.Plan == "" {
+			planFits = keepsSeats || len(own.Allocations) == 0
+		}
+		if !planFits || slices.ContainsFunc(own.Prices, lacksTier) ||
+			slices.ContainsFunc(slices.Concat(own.Allocations, date.overrides.Plan.Allocations), lacksAllocation) {
+			date.show = nil
+			date.overrides = nil
+		}
+	}
+}
+
+// checkDatesOf returns OK if the command is for the event's show, and may change all its dates at once.
+func (m *Machine) checkDatesOf(e *event, c *command.PutShow) holdfast.Outcome {
+	units := 0
+	for _, listed := range c.Events {
+		date := m.event(listed.Event)
+		if date == nil || date != e && !slices.Contains(e.otherDates, date.index) {
+			return holdfast.EventUnknown
+		}
+		units += date.units.Len()
+	}
+	switch {
+	case c.Show.Spec.ShowKey() != e.spec.ShowKey():
+		return e.refuse(c, conflict("show", "the event stays a date of the show %q", e.spec.ShowName()))
+	case len(c.Events) == 0 && m.state.recordOf(e) == nil:
+		return e.refuse(c, conflict("dates", "a show needs a date"))
+	case units > eventspec.ShowUnitsMax:
+		return e.refuse(c, conflict("dates", "one command can change dates with %d seats in all", eventspec.ShowUnitsMax))
+	}
+	return holdfast.OK
+}
+
+func (m *Machine) fillPutShowResult(c *command.PutShow, outcome holdfast.Outcome) {
+	m.fillChangeResult(&c.Header, outcome)
+	if e := m.event(c.Event); e != nil {
+		m.output.result.Version = cmp.Or(m.state.recordOf(e), &showRecord{}).Version
+	}
+}
+
+// Show returns the record of an event's show. It returns false if the shard does not have the event. The result must not
+// be modified.
+func (m *Machine) Show(id holdfast.EventID) (v view.Show, found bool) {
+	e := m.liveEvent(id)
+	if e == nil || m.state.recordOf(e) == nil {
+		return v, e != nil
+	}
+	record := m.state.recordOf(e)
+	v.Version = record.Version
+	v.Spec = record.Spec
+	dates := slices.DeleteFunc(m.state.showOf(e), func(date *event) bool { return date.overrides == nil })
+	slices.SortFunc(dates, func(a, b *event) int {
+		return cmp.Or(cmp.Compare(a.spec.Details.Starts.UnixMs, b.spec.Details.Starts.UnixMs), cmp.Compare(a.id, b.id))
+	})
+	for _, date := range dates {
+		d := date.overrides.Date
+		d.Name = date.spec.Name
+		d.Doors = date.spec.Details.Doors
+		d.Starts = date.spec.Details.Starts
+		d.Ends = date.spec.Details.Ends
+		if d.Plan != "" {
+			d.Plan = v.AddPlan(date.overrides.Plan)
+		}
+		v.Dates = append(v.Dates, d)
+	}
+	return v, true
+}
+
+// writeShows writes the records, each once, and the overrides of each event. Equal states give equal bytes, whichever
+// records share their memory.
+func (s *state) writeShows(f *frame.Writer) {
+	long := func(v any) {
+		packed := codec.Append(nil, v)
+		f.U32(uint32(len(packed)))
+		f.Long(packed)
+	}
+	f.Begin(partShows)
+	latest := map[eventspec.ShowKey]*showRecord{}
+	for _, e := range s.events {
+		f.Record()
+		f.Bool(e.overrides != nil)
+		if e.overrides == nil {
+			continue
+		}
+		before := latest[e.spec.ShowKey()]
+		isNew := before != e.show && (before == nil || !eventspec.Equal(before, e.show))
+		f.Bool(isNew)
+		long(e.overrides)
+		if isNew {
+			f.Record()
+			long(e.show)
+			latest[e.spec.ShowKey()] = e.show
+		}
+	}
+}
+
+func (s *state) readShows(f *frame.Reader) {
+	long := func(v any) {
+		packed := f.Long(f.Count("bytes of a show", 2*holdfast.SpecBytesMax))
+		if !f.Failed() && (codec.Decode(packed, v) != nil || !bytes.Equal(codec.Append(nil, v), packed)) {
+			f.Fail("a show is not encoded as a shard writes it")
+		}
+	}
+	f.Begin(partShows)
+	latest := map[eventspec.ShowKey]*showRecord{}
+	for _, e := range s.events {
+		if !f.Bool() {
+			continue
+		}
+		key := e.spec.ShowKey()
+		isNew := f.Bool()
+		e.overrides = &dateRecord{}
+		long(e.overrides)
+		if isNew {
+			record := &showRecord{}
+			long(record)
+			if !f.Failed() && (record.Spec.Validate() != nil || latest[key] != nil && eventspec.Equal(latest[key], record)) {
+				f.Fail("the record of the show %q is invalid, or stands twice", key.Name)
+			}
+			latest[key] = record
+		}
+		e.show = latest[key]
+		if e.show == nil {
+			f.Fail("%s follows no record", e.id)
+		}
+	}
+}

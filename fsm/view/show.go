@@ -1,0 +1,13 @@
+package view
+
+import "github.com/holdfast-db/holdfast/fsm/eventspec"
+
+// Show is the stored record of an event's show. It is zero if the show has none: an event that was described by itself
+// needs no record, because it overrides nothing.
+type Show struct {
+	// Version rises with every change of what the record says.
+	Version uint32
+	// Show has the dates that follow the record and are not offloaded, ordered by their start. A read of an offloaded date
+	// has only that one. A date with a description of its own is not among them.
+	eventspec.Show
+}

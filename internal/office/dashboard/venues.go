@@ -1,0 +1,195 @@
+package dashboard
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/input/venue"
+	"github.com/holdfast-db/holdfast/internal/office/eventform"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+// This file has the pages of an organization's saved venues, and offers those venues to the editor.
+
+const venuesPath = "/organization/venues"
+
+// offerVenues lets a form pick the saved venues of one of the person's organizations.
+func (req *request) offerVenues(form *eventform.Form, owner string) error {
+	list, err := organizer.ListVenues.Call(req.Context(), req.callerFor(owner), organizer.None{})
+	form.SetVenues(list.Items, req.savedPlan)
+	return err
+}
+
+func (req *request) savedPlan(slug, name string) (*eventfile.Plan, error) {
+	return pagedata.SavedPlan.Call(req.Context(), req.caller(), planRef(slug, name))
+}
+
+func planRef(slug, name string) organizer.SeatingPlanRef {
+	return organizer.SeatingPlanRef{VenueRef: organizer.VenueRef{Venue: slug}, Plan: name}
+}
+
+// savedVenues implements eventfile.SavedVenues.
+func (req *request) savedVenues(_, slug, plan string) (eventfile.Venue, *eventfile.Plan, error) {
+	list, err := organizer.ListVenues.Call(req.Context(), req.caller(), organizer.None{})
+	if err != nil {
+		return eventfile.Venue{}, nil, err
+	}
+	return venue.Pick(list.Items, slug, plan, func(name string) (*eventfile.Plan, error) { return req.savedPlan(slug, name) })
+}
+
+type venuesPage struct {
+	settingsForm
+	Venues []organizer.Venue
+	Chosen *organizer.Venue // nil on the page that lists them
+}
+
+// venuesPage lists the saved venues, or shows one.
+func (d *Dashboard) venuesPage(req *request) error {
+	list, err := organizer.ListVenues.Call(req.Context(), req.caller(), organizer.None{})
+	if err != nil {
+		return err
+	}
+	zone := &settingsInput{Name: "time_zone", Label: "Time zone", Control: "select"}
+	for _, option := range eventform.TimeZones() {
+		zone.Options = append(zone.Options, settingsOption{Value: option.Value, Text: option.Text})
+	}
+	page := &venuesPage{Venues: list.Items}
+	page.Inputs = []*settingsInput{{Name: "name", Label: "Name"}, {Name: "city", Label: "City"},
+		{Name: "address", Label: "Address", Hint: "In one line, as a map finds it."}, zone}
+	if slug := req.FormValue("venue"); slug != "" {
+		at := slices.IndexFunc(list.Items, func(v organizer.Venue) bool { return v.Slug == slug })
+		if at < 0 {
+			return apierror.NotFound("saved venue")
+		}
+		v := &list.Items[at]
+		page.Chosen = v
+		page.fill(map[string][]string{"name": {v.Name}, "city": {v.City}, "address": {v.Address}, "time_zone": {v.TimeZone}})
+	}
+	if req.Method == http.MethodPost {
+		slug, text, err := page.submit(req)
+		if err == nil {
+			return req.saved(text, "venue", slug)
+		}
+		page.fill(req.PostForm)
+		page.explain(req, err)
+	}
+	return req.renderStatus(page.status(), "venues", page)
+}
+
+// submit carries out a form, and returns the venue to show next, if any, and a notice.
+func (p *venuesPage) submit(req *request) (slug, text string, err error) {
+	if p.Chosen != nil {
+		slug = p.Chosen.Slug
+	}
+	switch req.PostFormValue("action") {
+	case "delete":
+		return "", "The venue is deleted. Its dates keep their copies.", call(req, organizer.DeleteVenue, organizer.VenueRef{Venue: slug})
+	case "delete-plan":
+		return slug, "The seating plan is deleted.", call(req, organizer.DeleteSeatingPlan, planRef(slug, req.PostFormValue("plan")))
+	}
+	in := organizer.VenueDetails{Name: req.PostFormValue("name"), City: req.PostFormValue("city"),
+		Address: req.PostFormValue("address"), TimeZone: req.PostFormValue("time_zone")}
+	text = "Saved. Dates that are at this venue already keep what they have."
+	if slug == "" {
+		slug = p.freeSlug(&in)
+		text = "The venue is saved. Add its seating plan."
+	}
+	in.Venue = slug
+	return slug, text, call(req, organizer.SaveVenue, in)
+}
+
+// freeSlug returns a slug for a new venue. The same details again get the same one, so that a double click saves one venue.
+func (p *venuesPage) freeSlug(in *organizer.VenueDetails) string {
+	stem := cmp.Or(eventform.ShortName(in.Name), "venue")
+	slug := stem
+	for n := 2; slices.ContainsFunc(p.Venues, func(v organizer.Venue) bool {
+		return v.Slug == slug && (v.Name != strings.TrimSpace(in.Name) || v.City != strings.TrimSpace(in.City) ||
+			v.Address != strings.TrimSpace(in.Address) || v.TimeZone != in.TimeZone)
+	}); n++ {
+		slug = stem + "-" + count(n)
+	}
+	return slug
+}
+
+// planPage is the data of the page that adds or edits a saved seating plan.
+type planPage struct {
+	*editor
+	Venue    organizer.Venue
+	PlanName string
+}
+
+// savedPlanPage edits a saved plan on the seat map. Without the name of one, it adds a plan from a template or a file.
+func (d *Dashboard) savedPlanPage(req *request) (err error) {
+	page := &planPage{PlanName: req.URL.Query().Get("plan")}
+	page.Venue, err = organizer.GetVenue.Call(req.Context(), req.caller(), organizer.VenueRef{Venue: req.FormValue("venue")})
+	if err != nil {
+		return err
+	}
+	step := eventform.ReplaceHall
+	seats := organization.SavedPlan{Tiers: []string{"Standard"},
+		Sections: []eventspec.Section{{Name: "Standard", Tier: eventspec.TierOf(0), Capacity: 1}}}
+	if page.PlanName != "" {
+		plan, err := req.savedPlan(page.Venue.Slug, page.PlanName)
+		if err != nil {
+			return err
+		}
+		step = eventform.Seats
+		seats = organization.NewSavedPlan(page.PlanName, &plan.Spec)
+	}
+	form, err := eventform.New(step, eventfile.File{Spec: seats.Spec()}, "")
+	if err != nil {
+		return err
+	}
+	form.IsSavedPlan = true
+	page.editor = &editor{Form: form}
+	if req.Method == http.MethodPost {
+		if text := page.save(req); text != "" {
+			return req.saved(text, "venue", page.Venue.Slug, "plan", page.PlanName, "part", req.PostFormValue("part"))
+		}
+	}
+	if step == eventform.Seats {
+		if err := page.drawSeats(req); err != nil {
+			return err
+		}
+		page.Map.Query = req.Settings(req.URL.Path, "venue", page.Venue.Slug, "plan", page.PlanName)
+	}
+	return req.renderForm("venueplan", page, form.Failed())
+}
+
+// save stores the plan of a submitted form, and returns a notice. That is empty if the form has a mistake.
+func (p *planPage) save(req *request) (notice string) {
+	if p.Step == eventform.ReplaceHall {
+		p.readUploads(req)
+		p.PlanName = strings.TrimSpace(req.PostFormValue("plan_name"))
+		isTaken := slices.ContainsFunc(p.Venue.Plans, func(plan organizer.SeatingPlan) bool { return plan.Name == p.PlanName })
+		if p.PlanName == "" || isTaken {
+			p.Fail("", "give the seating plan a name that no other plan of this venue has")
+		}
+	}
+	p.read(req)
+	file, ok := req.build(p.Form)
+	if !ok {
+		return ""
+	}
+	saved := organization.NewSavedPlan(p.PlanName, &file.Spec)
+	text, err := (&eventfile.Plan{Spec: saved.Spec()}).Format()
+	if err == nil {
+		err = call(req, organizer.SaveSeatingPlan, organizer.SeatingPlanFile{SeatingPlanRef: planRef(p.Venue.Slug, p.PlanName), Data: text})
+	}
+	if err != nil {
+		p.Fail("", req.explain(err).Message)
+		return ""
+	}
+	notice = "The seating plan is saved. Dates that have it already keep their copy."
+	for _, surprise := range p.surprises[:min(len(p.surprises), 4)] { // the notice travels in a cookie
+		notice += " " + capitalize(surprise) + "."
+	}
+	return notice
+}

@@ -1,0 +1,96 @@
+package eventform
+
+import (
+	"math"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/eventfile"
+)
+
+// This file has the control for a time of the sale: a date and a time, or else a distance from the event's start.
+
+// The names of the control's further inputs follow its own.
+const (
+	amountKey = ".amount"
+	unitKey   = ".unit"
+)
+
+// distanceUnits are the choices for a distance, the largest first. ms is negative before the start.
+var distanceUnits = []struct {
+	value, text string
+	ms          int64
+}{
+	{"days", "days before the start", -24 * hourMs},
+	{"hours", "hours before the start", -hourMs},
+	{"minutes", "minutes before the start", -60_000},
+	{"after", "minutes after the start", 60_000},
+}
+
+// Distance is the part of a control that makes its time relative.
+type Distance struct {
+	Amount string // empty for a fixed time
+	Units  []Option
+}
+
+// distanceOf splits the value of a saleTime. It chooses the largest unit that needs no rounding.
+func distanceOf(value string) (fixed string, d *Distance) {
+	offsetMs, isRelative, _ := eventfile.Time(value).Offset()
+	chosen := 1
+	if isRelative {
+		chosen = 0
+		for chosen < 2 && offsetMs%distanceUnits[chosen].ms != 0 {
+			chosen++
+		}
+		if offsetMs > 0 {
+			chosen = 3
+		}
+	}
+	d = &Distance{}
+	for i, unit := range distanceUnits {
+		d.Units = append(d.Units, Option{Value: unit.value, Text: unit.text, Chosen: i == chosen})
+	}
+	if !isRelative {
+		return value, d
+	}
+	d.Amount = strconv.FormatFloat(math.Abs(float64(offsetMs)/float64(distanceUnits[chosen].ms)), 'f', -1, 64)
+	return "", d
+}
+
+// readSaleTime returns the value of a submitted control. If both of its parts are filled in, the one that is new counts.
+func (f *Form) readSaleTime(name, fixed string, posted url.Values, loaded string) string {
+	typed := strings.TrimSpace(posted.Get(name + amountKey))
+	if typed == "" {
+		return fixed
+	}
+	amount, err := strconv.ParseFloat(Decimal(typed), 64)
+	relative := ""
+	for _, unit := range distanceUnits {
+		if unit.value == posted.Get(name+unitKey) && err == nil && amount >= 0 && amount < 1e7 {
+			relative = string(eventfile.RelativeTime(int64(math.Round(amount * float64(unit.ms)))))
+		}
+	}
+	switch {
+	case relative == "":
+		f.Fail(name, "give the distance from the start as a number")
+	case fixed == "" || fixed == loaded:
+		return relative
+	case relative != loaded:
+		f.Fail(name, "give either a date or a distance from the start")
+	}
+	return fixed
+}
+
+// distanceInWords returns a relative time as the control shows it. ok is false for a fixed time.
+func distanceInWords(value string) (text string, ok bool) {
+	_, d := distanceOf(value)
+	for _, unit := range d.Units {
+		if unit.Chosen && d.Amount == "1" {
+			text = "1 " + strings.Replace(unit.Text, "s ", " ", 1)
+		} else if unit.Chosen {
+			text = d.Amount + " " + unit.Text
+		}
+	}
+	return text, d.Amount != ""
+}

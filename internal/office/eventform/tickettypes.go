@@ -1,0 +1,76 @@
+package eventform
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file has the list of tiers. Without numbered seats they are ticket types, each with its days, price and quantity.
+
+var (
+	ticketTypes = group{title: "Ticket types", list: "tiers", add: "Add a ticket type", columns: tierColumns, refs: tierRefs,
+		fields: tierFields, shown: func(f *Form) bool { return !f.hasSeats() }}
+	priceCategories = group{title: "Price categories", list: "tiers", add: "Add a price category", columns: tierColumns,
+		refs: tierRefs, fields: tierFields, shown: (*Form).hasSeats}
+
+	tierRefs = []string{"sections.*.tier", "sections.*.rows.*.tier", "sections.*.rows.*.seat_tiers.!", "plans.*.sections.*.tier",
+		"plans.*.sections.*.rows.*.tier", "plans.*.sections.*.rows.*.seat_tiers.!", "dates.*.prices.?", "entrances.*.admits.*"}
+	tierFields = []field{
+		name,
+		{key: "description", label: "Description", example: "Shown if there are no numbered seats"},
+		{key: "days", label: "Days", kind: ticks, shown: eventHas("days"), options: func(f *Form) []Option {
+			return append([]Option{{Value: eventfile.AllDays, Text: "All days"}}, namesOf("days", "")(f)[1:]...)
+		}},
+	}
+)
+
+func (f *Form) hasSeats() bool { return f.spec.HasSeats() || f.show != nil && len(f.show.Plans) > 0 }
+
+func tierColumns(f *Form) []field {
+	quantity := field{key: "quantity", label: "Quantity", kind: number, shown: lacksSections}
+	switch limits := f.spec.DayLimits(); {
+	case limits.Any():
+		quantity.example = "As many as its days allow"
+	case f.hasSeats():
+		quantity.hint = "Only for tickets without a seat."
+	}
+	return append(priceColumns(f), quantity)
+}
+
+// lacksSections reports whether a tier is new, or has no seats in the sections of the file or of its plans.
+func lacksSections(f *Form, tier object) bool {
+	name := tier.text("name")
+	if tier == nil || tier.get("quantity") != nil {
+		return true
+	}
+	for _, section := range f.spec.Sections {
+		if section.Name == name && section.FollowsDays {
+			return true
+		}
+	}
+	index := slices.IndexFunc(f.spec.Tiers, func(t eventspec.Tier) bool { return t.Name == name })
+	return !usedTiers(f.spec, f.show).Has(holdfast.TierIndex(index))
+}
+
+// checkTicketTypes makes allocations follow a ticket type's new name, and requires a festival's tickets to say their days.
+func checkTicketTypes(f *Form, file object) {
+	names := map[string]string{}
+	for _, tier := range f.stored.list("tiers") {
+		if lacksSections(f, tier) {
+			old := tier.text("name")
+			names[old] = f.renamed["tiers"][old]
+		}
+	}
+	rename(file, []string{"allocations", "*", "seats", "*", "section"}, names)
+	rename(file, []string{"dates", "*", "allocations", "*", "seats", "*", "section"}, names)
+	for i, tier := range file.list("tiers") {
+		input := f.written[fmt.Sprintf("tiers[%d].days", i)]
+		if input != "" && tier.get("days") == nil && !f.skipped[input] {
+			f.Fail(input, "tick its days, or all days")
+		}
+	}
+}

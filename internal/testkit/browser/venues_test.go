@@ -1,0 +1,155 @@
+package browser
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/cdproto/input"
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/testkit/frontendtest"
+)
+
+func (o *organizerTab) saveVenue(name, city, zone string) {
+	o.t.Helper()
+	o.open("/dashboard/organization/venues")
+	o.fill("name", name, "city", city, "time_zone", zone)
+	o.press(`[value=save]`, "Add its seating plan")
+	o.press(`a.button[href*="/venues/plan"]`, "new seating plan")
+}
+
+func mapSeat(index int) string { return fmt.Sprintf(`.seatmap [value="%d"]`, index) }
+
+// dragOver drags the mouse from one seat to another.
+func (o *organizerTab) dragOver(first, last int) {
+	o.t.Helper()
+	o.eval("show the map", `void document.querySelector('.seatmap').scrollIntoView({block: 'center'})`)
+	mouse := func(kind input.DispatchMouseEventType, seat int) chromedp.Action[chromedp.Void] {
+		at := eval[[2]float64](o.tab, fmt.Sprintf(
+			"(r => [r.x + r.width / 2, r.y + r.height / 2])(document.querySelector(%q).getBoundingClientRect())", mapSeat(seat)))
+		return chromedp.MouseEvent(kind, at[0], at[1], chromedp.ButtonLeft)
+	}
+	o.do("drag", mouse("mousePressed", first), mouse("mouseMoved", last), mouse("mouseReleased", last))
+}
+
+// With nothing but browsers, an organizer sets up a tour of three venues in two time zones with one ballot, marks seats on
+// the map, adds a date and postpones one. A fan wins a wheelchair space in the city of their choice, and pays on a phone.
+func TestATourFromItsVenuesToATicket(t *testing.T) {
+	if *pictures == "" {
+		skipIfExternal(t)
+	}
+	other := moonlight()
+	other.Name = "other"
+	addBallot(&other, time.Now().AddDate(1, 0, 0)) // so that the shop sends emails
+	s := &ballotShop{Shop: frontendtest.New(t, "", other), t: t, addresses: map[*tab]string{}}
+	s.SetTime(time.Now())
+	day := func(days int) string { return time.Now().AddDate(0, 0, days).Format("2006-01-02T") + "20:00" }
+	o := &organizerTab{tab: visit(t, s.URL, screen{name: "1280", width: 1280, height: 900})}
+	venueOf(t, s.Shop).signIn(o.tab, "olga@example.org")
+
+	o.saveVenue("City Hall", "Leeds", "Europe/London")
+	o.press("#continue", "plan is saved")
+	o.saveVenue("Cable Hall", "Helsinki", "Europe/Helsinki")
+	o.fill("hall.rows", "6")
+	o.press("#continue", "plan is saved")
+	o.saveVenue("Usher Hall", "Edinburgh", "Europe/London")
+	plan := filepath.Join(t.TempDir(), "usher.yaml")
+	must(t, os.WriteFile(plan, []byte("{tiers: [Stalls], sections: [{name: Stalls, tier: Stalls, rows: A-F x 20}]}"), 0o600))
+	o.click("[value=own]")
+	o.do("choose the plan", chromedp.SetUploadFiles(chromedp.CSS(named("hall.plan")), []string{plan}))
+	o.press("#continue", "plan is saved")
+	o.open("/dashboard/organization/venues")
+	o.look("tour-1-venues")
+
+	o.open("/dashboard/new")
+	o.fill("title", "Moonlight", "starts", day(60), "venue.pick", "city-hall/Standard")
+	o.press("#continue", "The draft is created")
+	o.press(`[name=add][value=dates]`, "Venue and seating plan")
+	o.press(`[name=add][value=dates]`, "Venue and seating plan")
+	o.fill("dates[#1].starts", day(62), "dates[#1].venue.pick", "usher-hall/Standard", "dates[#1].price.Stalls", "65",
+		"dates[#2].starts", day(64), "dates[#2].venue.pick", "cable-hall/Standard")
+	o.press("#continue", "Helsinki, Cable Hall (new)")
+	o.look("tour-2-review")
+	o.press("[name=confirm]", "Saved")
+	nameOn := func(days int) string { return eventName + "-" + strings.Replace(day(days), "T20:00", "-2000", 1) }
+	edinburgh := nameOn(62)
+
+	o.open("/dashboard/events/" + edinburgh + "/edit/seats")
+	mark := func(action, count string, choose func()) {
+		t.Helper()
+		o.untilText("the map is ready", "#marked", "Click seats")
+		choose()
+		o.untilText("the seats are marked", "#marked", count)
+		o.fill("seats.action", action)
+		o.press("#continue", "Saved")
+	}
+	mark("wheelchair", "1 seat", func() { o.click(mapSeat(0)) })
+	mark("companion", "3 seats", func() { o.dragOver(1, 3) })
+	mark("restricted", "20 seats", func() {
+		o.do("mark the last row", chromedp.Focus(chromedp.CSS(mapSeat(80))), chromedp.KeyEvent(kb.ArrowDown), chromedp.KeyEvent("r"))
+	})
+	o.until("row F has a restricted view", fmt.Sprintf("document.querySelector(%q)", mapSeat(119)+".restricted"))
+	o.look("tour-3-map")
+	o.cardForDocs("editor-seatmap.png", ".seat-editor")
+
+	o.press(`.steps a[href$="/phases"]`, "Add a phase")
+	o.press(`[name=add]`, "Who may buy")
+	o.click(named("phases[#1].ballot"))
+	o.press(`[name=add]`, "Who may buy")
+	london, err := timezone.Load("Europe/London")
+	must(t, err)
+	s.closes = time.Now().Add(6 * time.Hour).Truncate(time.Minute)
+	o.fill("phases[#1].name", "Ballot", "phases[#1].opens", day(-2), "phases[#1].ballot.beacon", "none",
+		"phases[#1].ballot.closes", s.closes.In(london).Format("2006-01-02T15:04"),
+		"phases[#2].name", "General sale", "phases[#2].opens", day(8), "phases[#2].closes.amount", "1")
+	o.press(".save [name=stay]", "The draw, then winners pay")
+	o.look("tour-4-sale")
+	o.press(`.steps a[href$="/publish"]`, "Publish 3 dates")
+	o.press("#publish", "published")
+
+	o.press(`.steps a[href$="/details"]`, "Dates")
+	o.press(`[name=add][value=dates]`, "Dates")
+	o.fill("dates[#1].starts", day(65), "dates[#1].venue.pick", ":like:"+nameOn(64))
+	o.look("tour-5-dates")
+	o.press("#continue", "This date changes")
+	o.press("[name=confirm]", "Saved")
+	o.press(`.steps a[href$="/publish"]`, "Publish")
+	o.press("#publish", "published")
+	o.open("/dashboard/events/" + edinburgh + "/date")
+	o.fill("starts", day(200))
+	o.press(`form[action$="/postpone"] button`, "“General sale” closes on")
+	o.look("tour-6-postponement")
+	o.press(`form[action$="/postpone"] button`, "has its new date")
+	o.open("/dashboard/events/" + edinburgh + "/dates")
+	o.look("tour-7-all-dates")
+
+	fan := &organizerTab{tab: visit(t, s.URL, phone)}
+	s.addresses[fan.tab] = "ada@example.org"
+	fan.openUntil("/e/"+eventName+"/dates", "four dates", `document.querySelectorAll('.dates li').length === 4`)
+	fan.check("tour-8-cities")
+	fan.do("go to the ballot", click(`a[href$="/ballot"]`), whenShown("#sign-in"),
+		chromedp.SendKeys(chromedp.CSS("#link-mail"), "ada@example.org"), click("#sign-in button"), whenShown(".notice"))
+	s.openMail(fan.tab, `/signin/link\S+`)
+	fan.until("no other city is ticked", `document.querySelector('[name=any_date]')?.checked === false`)
+	fan.fill("date", edinburgh, "wheelchairs", "1")
+	fan.check("tour-9-entry")
+	fan.press("#enter button", "Edinburgh, Usher Hall")
+	s.closeEntries()
+	fan.openUntil("/e/"+eventName+"/ballot", "the digest", `document.querySelector('#digest')`)
+	s.SetTime(s.closes.Add(time.Hour))
+	fan.openUntil("/e/"+eventName+"/ballot", "the offer", `document.querySelector('#ballot').dataset.screen === 'offered'`)
+	fan.untilText("the offer names the city", "#ballot", "Edinburgh")
+	fan.check("tour-10-won")
+	fan.press("#ballot button.main", "€130.00")
+	fan.payWith("pm_card_visa", "ada@example.org")
+	fan.orderShown()
+	fan.until("the tickets", shows("Usher Hall, Edinburgh")+" && "+shows("Wheelchair space"))
+	fan.check("tour-11-tickets")
+	fan.wellBehaved()
+}
