@@ -2,6 +2,7 @@ package dashboard_test
 
 import (
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -168,5 +169,25 @@ func TestAStadiumIsEditedOnTheMap(t *testing.T) {
 	e := b.named("hamlet")
 	if !e.Layout.HasRestrictedView(11_999) || e.Layout.HasRestrictedView(10_999) || e.Total.Capacity() != 1000*sections {
 		t.Errorf("of %d seats, want exactly the twelfth section to have a restricted view", e.Total.Capacity())
+	}
+}
+
+func TestNoChangeOfSeatsMovesThem(t *testing.T) {
+	b := newHamlet(t)
+	b.form(hamlet+"/edit/seats").send("stage.side", "top").confirm()
+	positions := func() (all []eventspec.Points) {
+		for _, row := range b.named("hamlet").Spec.Sections[0].Rows {
+			all = append(all, row.Points)
+		}
+		return all
+	}
+	want := positions()
+	for _, marked := range [][]string{{"seat", "30"}, {"section", "0"}} {
+		for _, action := range []string{"tier:Balcony", "restricted", "ordinary"} {
+			b.form(hamlet+"/edit/seats").set(marked...).send("seats.action", action).saved()
+			if got := positions(); !reflect.DeepEqual(got, want) {
+				t.Fatalf("after %s for %v, the seats are at %v, want %v", action, marked, got, want)
+			}
+		}
 	}
 }

@@ -146,3 +146,23 @@ func TestNoNewDateLeavesAFileThatCannotBeApplied(t *testing.T) {
 	earlier := organizer.Postponement{EventAction: run, Starts: "2091-05-20 20:00"}
 	s.refuses(s.owner, stepOf(organizer.PostponeEvent, earlier), holdfast.Invalid, "phases must be in order")
 }
+
+func TestARelativeTimeThatHasPassedCanBeChanged(t *testing.T) {
+	s := newShop(t)
+	file := func(days int) organizer.EventFile {
+		distance := fmt.Sprint(days, "d before start")
+		return organizer.EventFile{File: strings.NewReplacer(`"50.00"}`, `"50.00", steps: [{name: Early, price: 40, until: `+distance+`}]}`,
+			"{name: press,", "{name: press, release: "+distance+",").Replace(runFile) +
+			"starts: 2091-05-20 20:00\nphases: [{name: Sale, opens: " + distance + "}]"}
+	}
+	run := organizer.EventAction{Event: "run"}
+	do(s, organizer.CreateEvent, file(15))
+	published := do(s, organizer.PublishEvent, run)
+	s.cluster.SetWall(time.Date(2091, time.May, 10, 12, 0, 0, 0, time.UTC))
+	do(s, organizer.UpdateEvent, organizer.EventUpdate{EventAction: run, EventFile: file(7), Version: published.Version})
+	for _, at := range new(s.spec("run")).SaleTimes() {
+		if at.Time.IsSet() {
+			s.equal(at.Field(), time.UnixMilli(at.Time.UnixMs).UTC().Day(), "13")
+		}
+	}
+}

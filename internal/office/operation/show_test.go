@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	"go.yaml.in/yaml/v3"
@@ -176,4 +177,21 @@ func TestARecordOutlivesItsOffloadedDates(t *testing.T) {
 	e := s.event("revival")
 	s.equal("the revival", []any{e.Tiers[0].Price.AmountMinor, e.Venue}, "[5000 Hall]")
 	s.mustNotChange(s.exported("run"))
+}
+
+func TestAnExportHasEveryFieldOfEachDate(t *testing.T) {
+	s := newShop(t)
+	file := runFile + "plans: [{name: Barn, sections: [{name: Stalls, tier: all, rows: A x 5}]}]\ndates:\n"
+	for n := 1; n <= 2; n++ {
+		file += strings.ReplaceAll(`  - {name: d#, doors: 2091-05-0# 18:0#, starts: 2091-05-0# 20:00, ends: 2091-05-0# 22:0#, prices: {all: 6#},
+     venue: {name: Barn#, city: Town#, address: Road#, time_zone: Etc/GMT+#, plan: Barn},
+     allocations: [{name: press, seats: [{section: Stalls, rows: A, seats: "#"}]}]}
+`, "#", fmt.Sprint(n))
+	}
+	do(s, organizer.CreateEvent, organizer.EventFile{File: file})
+	written, err := eventfile.Parse("written", []byte(file))
+	s.must(err)
+	exported, err := eventfile.Parse("exported", []byte(s.exported("run").File))
+	s.must(err)
+	s.equal("the dates", exported.Dates, fmt.Sprint(written.Dates))
 }

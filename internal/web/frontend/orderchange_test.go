@@ -1,8 +1,10 @@
 package frontend
 
 import (
+	"cmp"
 	"errors"
 	"net/url"
+	"reflect"
 	"regexp"
 	"strings"
 	"testing"
@@ -316,5 +318,54 @@ func TestAnExchangedOrderIsNotRefundedInSilence(t *testing.T) {
 	_, err := organizer.Refund.Call(t.Context(), s.staff, organizer.RefundRequest{OrderAction: s.action(first), All: true})
 	if !errors.Is(err, holdfast.TicketNotValid) || !strings.Contains(err.Error(), "refund its linked order") {
 		t.Errorf("the refund returns %v", err)
+	}
+}
+
+func TestAddOnsCountTogetherForAPurchase(t *testing.T) {
+	t.Parallel()
+	s := newFullShop(t, twoDatesFile+withoutFees)
+	b := newBrowser(t)
+	order := s.buy(b, 1, "ann@example.org")
+	for i, count := range []int{3, 2, 1, 1} { // of at most 4
+		_, path := s.change(b, order, checkouthttp.ChangeRequest{Extras: map[string]int{"Parking": count}}, "pm_card_visa")
+		if isSold := path != ""; isSold != (i%2 == 0) {
+			t.Errorf("request %d, for %d: sold: %t", i, count, isSold)
+		}
+		s.settle()
+	}
+}
+
+func TestEachDateOfAShowsStatementIsThatDatesOwn(t *testing.T) {
+	t.Parallel()
+	s := newFullShop(t, twoDatesFile+withFees)
+	statement := func(event string) organizer.Statement {
+		return staffCall(s, organizer.GetStatement, organizer.StatementRequest{EventRef: organizer.EventRef{Event: event}})
+	}
+	for i, date := range s.dates {
+		staffCall(s, organizer.Sell, organizer.SellRequest{EventAction: organizer.EventAction{Event: date.Name},
+			Selection: organizer.Selection{Best: 1 + i}, By: "cash"})
+	}
+	for i, got := range statement("gala").Dates {
+		if own := statement(s.dates[i].Name); got.Tickets != own.Tickets || got.GrossMinor != own.GrossMinor || got.NetMinor != own.NetMinor {
+			t.Errorf("the show's statement has %+v, and the date's %+v", got, own)
+		}
+	}
+}
+
+func TestACorrectionKeepsWhatItDoesNotName(t *testing.T) {
+	t.Parallel()
+	s := newFullShop(t, twoDatesFile+withoutFees)
+	id := s.buy(newBrowser(t), 1, "ann@example.org")
+	want := organizer.BuyerChange{Name: "Ann", Mail: "ann@example.org"}
+	for _, change := range []organizer.BuyerChange{{Billing: &organizer.Billing{Name: "Ann Ltd", Address: "1 High Street"}},
+		{Name: "Anna"}, {Mail: "anna@example.org"}} {
+		change.OrderAction = s.action(id)
+		staffCall(s, organizer.ChangeBuyer, change)
+		want.Name = cmp.Or(change.Name, want.Name)
+		want.Mail = cmp.Or(change.Mail, want.Mail)
+		want.Billing = cmp.Or(change.Billing, want.Billing)
+		if got := s.show(id); got.Name != want.Name || got.Mail != want.Mail || !reflect.DeepEqual(got.Billing, want.Billing) {
+			t.Errorf("the buyer is %s, %s, %v; want %+v", got.Name, got.Mail, got.Billing, want)
+		}
 	}
 }
