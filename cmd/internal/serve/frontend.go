@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/process/dependency"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -149,6 +150,7 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 		return err
 	}
 	f.Client = c
+	f.Dependencies = dependency.NewMonitor(f.Logger)
 	f.endpoints = a.Endpoints
 	f.CPUBusy = new(resources.CPUMeter).Busy
 	if f.Identity, err = a.OpenIdentity(f.Logger); err != nil {

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/wallet"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
+	"github.com/holdfast-db/holdfast/internal/process/dependency"
 	"github.com/holdfast-db/holdfast/internal/process/tracing"
 	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
@@ -94,6 +95,8 @@ type Config struct {
 	Limits Limits
 	Logger *slog.Logger
 	Tracer *tracing.Tracer // nil means no traces
+	// Dependencies reports outside failures. Give the one of the process's workers; nil means the frontend's own.
+	Dependencies *dependency.Monitor
 
 	// LeaderTimeout is how long the frontend waits for a sign of life from a shard's leader before it tells visitors
 	// that the sale is interrupted (default 1.2 s). Updates normally arrive every half second.

@@ -69,6 +69,7 @@ func (s *Server) registerMetrics() {
 		s.counter("outside_refused_total", "Requests that were refused because too many wait for the same outside service.",
 			labels, func() float64 { return float64(service.Refused()) })
 	}
+	s.registry.MustRegister(s.cfg.Dependencies.Collectors()...)
 	if settlement := s.accounts.Stats(); settlement != nil {
 		s.registry.MustRegister(settlement.Collectors()...)
 	}

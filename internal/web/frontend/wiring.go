@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/process/dependency"
 	"github.com/holdfast-db/holdfast/internal/web/botcheck"
 	"github.com/holdfast-db/holdfast/internal/web/budget"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
@@ -34,6 +35,7 @@ import (
 // New creates a frontend. It does not contact the cluster or accept requests until Open is called.
 func New(cfg Config) (*Server, error) {
 	cfg = cfg.withDefaults()
+	cfg.Dependencies = cmp.Or(cfg.Dependencies, dependency.NewMonitor(cfg.Logger))
 	if err := cfg.validate(); err != nil {
 		return nil, err
 	}
