@@ -192,6 +192,7 @@ func TestServeSellsATicketAndSurvivesAKill(t *testing.T) {
 	mustContain(t, owner.open(http.StatusOK, s.shop+"/dashboard/events/"+exampleEvent+"/orders"), "Ada Lovelace")
 	again.buy(&stranger.Client, exampleEvent, "ben@example.org")
 	mustContain(t, metricsOf(t, dir, addresses[2]), "holdfast_frontend_", "holdfast_shard_", `role="serve"`)
+	mustContain(t, onFolder(t, dir, "ca issue monitor prometheus -o json"), filepath.Join(dir, servedir.Authority))
 
 	// The mail page shows sign-in codes, so it must not help anyone to more rights.
 	signIn := func(organization, mail, role string) *surfer {

@@ -3,6 +3,7 @@ package operate
 import (
 	"cmp"
 	"io"
+	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/internal/cluster/authority"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -22,9 +24,28 @@ func (a *app) caCommand() *cobra.Command {
 Certificates of step-ca, cert-manager or SPIRE work as well; see docs/operating/security.md.`,
 	}
 	var dir string
-	c.PersistentFlags().StringVar(&dir, "dir", "ca", "folder of the authority; keep it off the servers")
+	c.PersistentFlags().StringVar(&dir, "dir", "ca",
+		"folder of the authority; keep it off the servers; with holdfast serve, that of its data folder")
 	c.AddCommand(a.caInit(&dir), a.caIssue(&dir), a.caList(&dir), a.caRevoke(&dir), a.caRotate(&dir))
+	for _, sub := range c.Commands() {
+		if sub.Name() != "init" {
+			sub.PreRun = func(cmd *cobra.Command, _ []string) { dir = a.authorityDir(cmd, dir) }
+		}
+	}
 	return c
+}
+
+// authorityDir returns dir, the value of --dir, unless the command works on the data folder of "holdfast serve". A data folder
+// that the user has not named does not replace an authority in dir.
+func (a *app) authorityDir(cmd *cobra.Command, dir string) string {
+	if a.Served == nil || cmd.Flags().Changed("dir") {
+		return dir
+	}
+	named := servedir.Dir(cmd.Flag("data-dir").Value.String())
+	if _, err := os.Stat(dir); err == nil && named == "" {
+		return dir
+	}
+	return cmp.Or(named, servedir.Default).Path(servedir.Authority)
 }
 
 // certificateOutput is one certificate, as "ca issue" and "ca list" print it.
