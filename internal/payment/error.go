@@ -36,6 +36,10 @@ const (
 	Forged ErrorKind = 10
 )
 
+// ErrWebhookTime is the cause of a Forged error for a webhook that the provider has signed, but not just now.
+var ErrWebhookTime = errors.New("the signature is right, but its time is over five minutes off: " +
+	"this machine's clock is wrong, or the webhook is a replay")
+
 // ErrorKinds returns every kind once.
 func ErrorKinds() []ErrorKind {
 	return []ErrorKind{

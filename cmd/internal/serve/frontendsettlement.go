@@ -78,7 +78,7 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 	}
 	f.OwnAccounts = &checkout.OwnAccounts{Store: store, Info: f.browserSettings(),
 		Worker: settlement.Config{Client: c, Name: f.Name, ReconcileEvery: f.reconcileEvery, Stats: &settlement.Stats{},
-			Traits: f.Persons.AccountKey}}
+			Traits: f.Persons.AccountKey, Dependencies: f.Dependencies}}
 	f.OwnAccounts.Info.TestMode = mode == holdfast.ModeTest
 	return f.startWorker(cmd, c, f.OwnAccounts, sender)
 }
@@ -278,6 +278,7 @@ func (f *frontendFlags) effectHandlers(
 	}
 	hooks, err := webhook.New(webhook.Options{
 		Config:       f.Webhooks,
+		Dependencies: f.Dependencies,
 		Client:       c,
 		Orders:       orders,
 		PersonalData: person.StoreOf(c),

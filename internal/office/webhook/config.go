@@ -70,6 +70,7 @@ type endpoint struct {
 	Endpoint
 	topics  []holdfast.NotificationReason
 	secrets [][]byte
+	setting string // names it in the log, because its URL may have a token
 }
 
 var topics = []holdfast.NotificationReason{

@@ -100,6 +100,7 @@ const recordTimeout = 5 * time.Second
 func (w *Webhooks) deliver(ctx context.Context, e organization.Endpoint, id string, n ordersummary.Notification,
 	s ordersummary.Summary) (d organization.Delivery, err error) {
 	status, err := w.sendToStored(ctx, e, id, n, s)
+	w.observe(s.Spec.Organization, e.Webhook.ID, err)
 	if failure, ok := errors.AsType[*payment.Error](err); ok {
 		status = failure.Code
 	} else if err != nil {

@@ -28,6 +28,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/process/cache"
+	"github.com/holdfast-db/holdfast/internal/process/dependency"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -39,6 +40,7 @@ type Options struct {
 	PersonalData person.CiphertextReader // required if an endpoint gets personal data
 	Vault        *person.Vault           // required with Client, or if an endpoint gets personal data
 	Logger       *slog.Logger            // nil means no logs
+	Dependencies *dependency.Monitor     // may be nil
 }
 
 // Webhooks posts notifications about orders to organizers' servers. It is safe for concurrent use. Call Close after
@@ -68,6 +70,9 @@ func New(o Options) (*Webhooks, error) {
 	endpoints, err := o.Config.loadEndpoints()
 	if err != nil {
 		return nil, err
+	}
+	for i := range endpoints {
+		endpoints[i].setting = "notify.endpoints[" + strconv.Itoa(i) + "]"
 	}
 	if o.Orders == nil {
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "notify", Field: "orders", Message: "required"}
@@ -148,6 +153,7 @@ func (w *Webhooks) sendToAll(ctx context.Context, n ordersummary.Notification, i
 	_, isDelivered := w.delivered.Get(id)
 	if e, ok := findEndpoint(w.endpoints, summary.Spec, n.Reason); ok && !(isRepeat && isDelivered) {
 		_, err = w.send(ctx, e, id, n, summary)
+		w.observe(e.Organization, e.setting, err)
 		isDelivered = err == nil
 	}
 	// One receiver's final refusal must not end the retries for another.
@@ -160,6 +166,13 @@ func (w *Webhooks) sendToAll(ctx context.Context, n ordersummary.Notification, i
 		w.delivered.Set(id, struct{}{}, deliveredKeep)
 	}
 	return err
+}
+
+// observe reports the result of a try at one endpoint, unless it has failed within the cluster.
+func (w *Webhooks) observe(organization, endpoint string, err error) {
+	if _, ofEndpoint := errors.AsType[*payment.Error](err); err == nil || ofEndpoint {
+		w.cfg.Dependencies.ObservePart(dependency.Part{Name: dependency.Webhooks, Organization: organization, ID: endpoint}, err)
+	}
 }
 
 // send posts a notification to one endpoint, and returns the HTTP status with which that accepted it.

@@ -19,9 +19,12 @@ const (
 	activityInterval = 10 * time.Second // the longest time between two; a third of outbox.ReconcilerTTL
 )
 
+// anyTopicBit is set for every valid webhook, beside the bits of payment.WebhookTopics.
+const anyTopicBit = 7
+
 // noteWebhook remembers the topic of a webhook for the next report.
 func (w *Worker) noteWebhook(topic payment.WebhookTopics) {
-	if topic != 0 && w.webhookTopics.Or(uint32(topic)) == 0 {
+	if w.webhookTopics.Or(uint32(topic)|1<<anyTopicBit) == 0 {
 		select {
 		case w.webhookArrived <- struct{}{}:
 		default:
@@ -42,6 +45,7 @@ func (w *Worker) shareActivity(ctx context.Context) {
 		if shared, err := conn.AskDirectory(ctx, w.cfg.Client, query.ShareActivity, report); err == nil {
 			report.Webhooks = 0
 			w.reconciles.Store(shared.Reconciles)
+			w.checkWebhooks(shared.WebhookAges)
 		}
 	}
 	for ctx.Err() == nil {
@@ -64,7 +68,7 @@ func (w *Worker) shareActivity(ctx context.Context) {
 func WebhooksWithin(ctx context.Context, c *client.Client, account string, d time.Duration) (topics payment.WebhookTopics, _ error) {
 	shared, err := conn.AskDirectory(ctx, c, query.ShareActivity, query.ActivityReport{Account: account})
 	for bit, age := range shared.WebhookAges {
-		if age >= 0 && age <= d {
+		if bit != anyTopicBit && age >= 0 && age <= d {
 			topics |= 1 << bit
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/process/dependency"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
 
@@ -40,6 +41,7 @@ func (w *Worker) CallProvider(
 		err = call(callCtx)
 		cancel()
 		w.stats.countCall(class, err)
+		w.cfg.Dependencies.Observe(dependency.Stripe, outage(err))
 		if class == payment.PriorityReconcile {
 			w.reconcileReads.Add(1)
 		}

@@ -81,6 +81,7 @@ func (x *Executor) checkAtDeadline(ctx context.Context, effect holdfast.Effect, 
 	case result.Order != nil, result.Failed, result.Unmatched:
 		// The seats are sold, or the payment has failed, or the money came too late and will be returned. checkAttempt
 		// has already reported this result to the shard, and that report also completes the effect.
+		x.Stats.countEffect(effect.Kind, holdfast.EffectDone)
 		return nil
 	}
 	// checkAttempt reported the payment's state, but the shard refused that command. The effect is still pending, so
@@ -299,7 +300,10 @@ func (x *Executor) ack(ctx context.Context, effect holdfast.Effect, report clien
 		return x.Cluster.ReportEffect(ctx, report)
 	})
 	switch {
+	case err == nil:
+		x.Stats.countEffect(effect.Kind, report.Result)
 	case errors.Is(err, holdfast.EffectNotFound):
+		x.Stats.countEffect(effect.Kind, report.Result)
 		return nil
 	case report.Result != holdfast.EffectRetry && (errors.Is(err, holdfast.AmountMismatch) || errors.Is(err, holdfast.PaymentReused)):
 		// The shard rejected the result: the amount is not the requested one, or the payment belongs to another order.

@@ -44,6 +44,8 @@ type Executor struct {
 	Checks *SharedChecks
 	// ReadsAreScarce, which may be nil, reports whether reads of payments are waiting for the rate limit.
 	ReadsAreScarce func() bool
+	// OnSale, which may be nil, is called when a payment has bought its seats.
+	OnSale func()
 
 	Now   func() time.Time // wall clock
 	Stats *Stats

@@ -22,10 +22,11 @@ func (s *Stats) Collectors() (all []prometheus.Collector) {
 	counter("lease_failures_total", "Requests for effects that failed.", nil, s.LeaseFailures.Load)
 	for kind := holdfast.EffectCheckStatus; kind <= holdfast.EffectNotify; kind++ {
 		e := &s.Effects[kind]
-		counter("effects_total", "Effects that were handled.",
-			prometheus.Labels{"kind": kind.String(), "end": "acknowledged"}, e.Acknowledged.Load)
-		counter("effects_total", "Effects that were handled.",
-			prometheus.Labels{"kind": kind.String(), "end": "abandoned"}, e.Abandoned.Load)
+		for end, f := range map[string]func() uint64{"acknowledged": e.Acknowledged.Load, "retried": e.Retried.Load,
+			"failed": e.Failed.Load, "abandoned": e.Abandoned.Load} {
+			counter("effects_total", "Attempts at effects: acknowledged (a success), retried, failed for good, or abandoned.",
+				prometheus.Labels{"kind": kind.String(), "end": end}, f)
+		}
 	}
 	for class := range payment.PriorityClass(payment.NumPriorityClasses) {
 		c := &s.ProviderCalls[class]

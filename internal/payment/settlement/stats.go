@@ -70,9 +70,9 @@ func (s *Stats) setReconciled(w *Worker, result reconciled) {
 
 // EffectStats holds the counters for one kind of effect.
 type EffectStats struct {
-	// Acknowledged counts the executions of an effect whose result the worker reported to the shard. Abandoned counts
-	// those whose result did not reach the shard; these effects are executed again.
-	Acknowledged, Abandoned atomic.Uint64
+	// Each attempt counts once. Acknowledged: it has succeeded. Retried: it has not, and is repeated. Failed: it has failed
+	// for good. Abandoned: its result did not reach the shard, so it is repeated.
+	Acknowledged, Retried, Failed, Abandoned atomic.Uint64
 }
 
 // CallStats counts the calls to the payment provider that have the same priority, by result.
@@ -83,16 +83,23 @@ type CallStats struct {
 	Denied atomic.Uint64
 }
 
-func (s *Stats) countEffect(kind holdfast.EffectKind, err error) {
-	if int(kind) >= len(s.Effects) {
-		return
+// countEffect counts an attempt whose result has reached the shard.
+func (s *Stats) countEffect(kind holdfast.EffectKind, result holdfast.EffectResult) {
+	switch {
+	case int(kind) >= len(s.Effects):
+	case result == holdfast.EffectRetry:
+		s.Effects[kind].Retried.Add(1)
+	case result == holdfast.EffectFailed:
+		s.Effects[kind].Failed.Add(1)
+	default:
+		s.Effects[kind].Acknowledged.Add(1)
 	}
-	e := &s.Effects[kind]
-	if err != nil {
-		e.Abandoned.Add(1)
-		return
+}
+
+func (s *Stats) countAbandoned(kind holdfast.EffectKind) {
+	if int(kind) < len(s.Effects) {
+		s.Effects[kind].Abandoned.Add(1)
 	}
-	e.Acknowledged.Add(1)
 }
 
 func (s *Stats) countCall(class payment.PriorityClass, err error) {

@@ -242,6 +242,9 @@ func (x *Executor) sell(
 		}
 		return err
 	})
+	if err == nil && x.OnSale != nil {
+		x.OnSale()
+	}
 	var refused *holdfast.Refusal
 	if !errors.As(err, &refused) || temporaryRefusals[refused.Outcome] {
 		return result, err

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/process/dependency"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
@@ -19,6 +20,9 @@ import (
 // should send the webhook again.
 func (w *Worker) HandleWebhook(ctx context.Context, body []byte, signature string) error {
 	webhook, err := w.cfg.Provider.ParseWebhook(body, signature)
+	if err == nil || errors.Is(err, payment.ErrWebhookTime) { // this also finds a clock that the nodes share
+		w.observeAccount(dependency.Clock, err)
+	}
 	switch kind := payment.KindOf(err); {
 	case kind == payment.Forged:
 		w.stats.WebhooksForged.Add(1)

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/process/cache"
+	"github.com/holdfast-db/holdfast/internal/process/dependency"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -51,6 +52,8 @@ type Config struct {
 	// ReconcileEveryDefault, negative means never.
 	ReconcileEvery time.Duration
 	Logger         *slog.Logger // nil means no logs
+	// Dependencies, unless it is nil, learns of outages of the provider and of missing webhooks.
+	Dependencies *dependency.Monitor
 
 	// CrashPoint lets tests simulate a crash. It is called before and after each call to the provider or the cluster,
 	// with a step name such as "before capture". If it returns an error, the work on the effect stops there.
@@ -99,6 +102,7 @@ type Worker struct {
 	configErrorLoggedAtUnix atomic.Int64 // when logConfigurationError last logged
 
 	ownEvents cache.Cache[holdfast.EventID, struct{}] // see owns
+	awaited   awaitedWebhooks
 
 	webhookTopics  atomic.Uint32 // see noteWebhook
 	webhookArrived chan struct{} // capacity 1
@@ -180,6 +184,7 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 		Owns:              w.owns,
 		Traits:            cfg.Traits,
 		FindPaidOrder:     w.findPaidOrder,
+		OnSale:            w.awaited.noteSale,
 		Checks:            &SharedChecks{},
 		ReadsAreScarce:    w.limiter.readsAreScarce,
 		Now:               time.Now,
@@ -231,6 +236,7 @@ func (w *Worker) providerAccountID(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, ProviderCallTimeout)
 	defer cancel()
 	account, err := w.cfg.Provider.Account(ctx)
+	w.cfg.Dependencies.Observe(dependency.Stripe, outage(err))
 	if err != nil && !payment.KindOf(err).Retryable() {
 		return "", &holdfast.Error{
 			Kind:    holdfast.Denied,
@@ -311,6 +317,7 @@ func (w *Worker) Run(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
 	if w.cfg.Provider != nil {
+		running.Go(func() { w.watchProvider(ctx) })
 		running.Go(func() {
 			w.awaitAccount(ctx)
 			if w.cfg.ReconcileEvery > 0 {
@@ -533,8 +540,8 @@ func (w *Worker) executeWithinLease(
 	if err == nil {
 		err = w.executor.Execute(ctx, e, lease.ClusterIdentity)
 	}
-	if !errors.Is(err, errPostponed) {
-		w.stats.countEffect(e.Kind, err)
+	if err != nil && !errors.Is(err, errPostponed) {
+		w.stats.countAbandoned(e.Kind)
 	}
 	return err
 }

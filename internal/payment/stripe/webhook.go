@@ -2,7 +2,7 @@ package stripe
 
 import (
 	"encoding/json"
-	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -46,14 +46,15 @@ func (c *Client) ParseWebhook(body []byte, signature string) (payment.WebhookEve
 		return payment.WebhookEvent{}, invalidError(op, "no webhook secret is configured")
 	case len(body) > webhookBytesMax:
 		return forged("the body is larger than any webhook from Stripe")
-	case c.signedInFuture(signature):
-		return forged("the signature's time is in the future")
 	}
-	switch err := c.verify(body, signature, secrets); {
-	case errors.Is(err, webhook.ErrTooOld):
-		return forged("the signature has expired")
-	case err != nil:
+	signedWith := slices.IndexFunc(secrets, func(secret payment.Secret) bool {
+		return webhook.ValidatePayloadIgnoringTolerance(body, signature, secret.Reveal()) == nil
+	})
+	if signedWith < 0 {
 		return forged("the signature does not match any webhook secret")
+	}
+	if c.signedInFuture(signature) || webhook.ValidatePayload(body, signature, secrets[signedWith].Reveal()) != nil {
+		return payment.WebhookEvent{}, &payment.Error{Kind: payment.Forged, Op: op, Err: payment.ErrWebhookTime}
 	}
 	var event webhookEvent
 	if json.Unmarshal(body, &event) != nil {
@@ -90,17 +91,6 @@ func (c *Client) ParseWebhook(body []byte, signature string) (payment.WebhookEve
 		parsed.Topic = payment.TopicDispute
 	}
 	return parsed, nil
-}
-
-// verify returns nil if any of the secrets validates the signature. Otherwise it returns the last error.
-func (c *Client) verify(body []byte, signature string, secrets []payment.Secret) (err error) {
-	for _, secret := range secrets {
-		err = webhook.ValidatePayloadWithTolerance(body, signature, secret.Reveal(), webhook.DefaultTolerance)
-		if err == nil {
-			return nil
-		}
-	}
-	return err
 }
 
 // created returns when Stripe created the webhook's event, or the zero time if that field cannot be parsed.

@@ -2,6 +2,7 @@ package stripe
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -147,6 +148,7 @@ func TestInvalidWebhooksAreRejected(t *testing.T) {
 		"another body":          {edit("12500", "1"), signed(body, webhookSecret, now), nil, payment.Forged},
 		"replayed":              {body, signed(body, webhookSecret, now.Add(-6*time.Minute)), nil, payment.Forged},
 		"signed in the future":  {body, signed(body, webhookSecret, now.Add(6*time.Minute)), nil, payment.Forged},
+		"an old forgery":        {body, signed(body, "whsec_other", now.Add(-time.Hour)), nil, payment.Forged},
 		"a header that is none": {body, "t=now,v1=zz", nil, payment.Forged},
 		"live at a test key":    {edit(`"livemode": false,`+"\n  \"pending", `"livemode": true,`+"\n  \"pending"), signed(edit(`"livemode": false,`+"\n  \"pending", `"livemode": true,`+"\n  \"pending"), webhookSecret, now), nil, payment.WrongAccount},
 		"no secret is known":    {body, signed(body, "", now), func(c *Config) { c.WebhookSecrets = nil }, payment.Invalid},
@@ -155,7 +157,8 @@ func TestInvalidWebhooksAreRejected(t *testing.T) {
 		}, 0},
 	} {
 		_, err := newClient(t, c.change).ParseWebhook(c.body, c.header)
-		if payment.KindOf(err) != c.want {
+		blamesClock := name == "replayed" || name == "signed in the future"
+		if payment.KindOf(err) != c.want || errors.Is(err, payment.ErrWebhookTime) != blamesClock {
 			t.Errorf("%s: %v, want %v", name, err, c.want)
 		}
 	}
