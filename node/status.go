@@ -124,6 +124,9 @@ func (n *Node) Started() bool {
 	return true
 }
 
+// WallTime returns the time of this node's wall clock.
+func (n *Node) WallTime() time.Time { return n.cfg.Clock.Now() }
+
 // ClockSkew returns how far this node's wall clock is ahead of the median of all members' clocks. It returns 0 if fewer
 // than three members are reachable.
 func (n *Node) ClockSkew() time.Duration { return n.peers.ClockSkew() }

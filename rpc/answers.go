@@ -29,6 +29,7 @@ var nodeAnswers = query.Table(
 	query.Answer(query.EventChanges, (*reading).eventChanges),
 	query.Answer(query.Event, (*reading).event),
 	query.Answer(query.HoldObstacle, (*reading).holdObstacle),
+	query.Answer(query.WallClock, (*reading).wallClock),
 	query.Answer(query.Plan, (*reading).plan),
 	query.Answer(query.WishChoices, (*reading).wishChoices),
 	query.Answer(query.ChangePreview, (*reading).changePreview),
@@ -83,6 +84,13 @@ func (r *reading) holdObstacle(c *query.Call, _ query.None) (_ string, err error
 		return "", err
 	}
 	return r.node.HoldObstacle(c.Shard), nil
+}
+
+func (r *reading) wallClock(c *query.Call, _ query.None) (unixMs int64, err error) {
+	if r.at, err = r.node.ReadDirectory(r.ctx, c.Stale, func(*directory.Machine) {}); err != nil {
+		return 0, err
+	}
+	return r.node.WallTime().UnixMilli(), nil
 }
 
 func (r *reading) event(c *query.Call, _ query.None) (e view.Event, err error) {

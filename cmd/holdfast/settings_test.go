@@ -181,7 +181,7 @@ smtp: {host: %s, port: %d, ca_file: %s, from: tickets@example.org, username: tic
 		return out + errs
 	}
 	mustContain(t, check("sk_test_wrong", "wrong-password", exitUnhealthy),
-		"the secret key was not accepted", "user name and password", "2 of 4")
+		"the secret key was not accepted", "user name and password", "2 of 5")
 	mustContain(t, check(secret.Reveal(), smtp.Password, exitUnhealthy, "--publishable-key", "pk_live_1"), "pk_test_")
 	mustContain(t, check(secret.Reveal(), smtp.Password, exitOK), "checkout: {mode: test, account: acct_theatre}")
 	check(secret.Reveal(), smtp.Password, exitOK, "--send-to", "olga@example.org")

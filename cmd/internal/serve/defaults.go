@@ -30,6 +30,7 @@ func describeServeDefaults(flags *pflag.FlagSet) {
 		"listen":           "address for browsers; default: :443 with --domain, else 127.0.0.1 and the last port, at first 8080",
 		"listen-raft":      "address for other nodes; default: see --advertise, else as at the last start, at first a free local port",
 		"listen-client":    "address for frontends and commands; default: like --listen-raft",
+		"listen-admin":     "address for monitoring, over HTTPS; for metrics, get a certificate with: holdfast ca issue monitor NAME",
 		"payments":         "payment provider: stripe, none (only free tickets) or sandbox; default: sandbox",
 		"sandbox":          "address of a payment sandbox to use instead of the built-in one",
 		"mail":             "how to send mails: smtp, log or none; default: smtp if a mail server is set, else in test mode the dashboard shows them",

@@ -26,6 +26,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -103,6 +104,8 @@ The file of --settings takes every flag, and also configures mail, sign-in, limi
 	flags.StringSliceVar(&f.Origins, "origins", nil,
 		"sites that may use the API from a browser and show the pages in a frame")
 	flags.StringSliceVar(&f.ReturnTo, "return-to", nil, "sites to which visitors may be redirected")
+	flags.StringSliceVar(&f.DrandRelays, "drand-relays", queue.DefaultDrandRelays,
+		"URLs that serve drand's public randomness for draws")
 	flags.StringVar(&f.tlsCert, "tls-cert", "", "certificate file")
 	flags.StringVar(&f.tlsKey, "tls-key", "", "its key")
 	f.provider.Add(c)
@@ -159,6 +162,7 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	if f.Identity != nil {
 		defer followRemovals(cmd.Context(), c, f.Identity)()
 	}
+	defer watchFrontendClock(cmd.Context(), c, f.Dependencies)()
 	stop, err := f.openPayments(cmd, c)
 	if err != nil {
 		return err

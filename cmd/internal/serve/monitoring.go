@@ -55,7 +55,7 @@ type monitoring struct {
 func (m *monitoring) addFlags(c *cobra.Command) {
 	flags := c.Flags()
 	flags.StringVar(&m.listenAdmin, "listen-admin", "",
-		"address for monitoring: metrics, profiles and probes; beyond loopback it needs --identity")
+		"address for monitoring: metrics, profiles and probes; HTTPS with --identity, else only on loopback")
 	flags.StringVar(&m.logFormat, "log-format", "text", "log format on stderr: text or json")
 	flags.TextVar(&m.logLevel, "log-level", slog.LevelInfo, "log level: debug, info, warn or error")
 	flags.StringVar(&m.otlpEndpoint, "otlp-endpoint", "",

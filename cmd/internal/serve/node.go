@@ -202,9 +202,10 @@ func (a *app) runNode(ctx context.Context, f *nodeFlags, self *identity.Identity
 	}
 	served := make(chan error, 1) // receives the error with which the server ended
 	go func() { served <- server.Serve() }()
-	starting, stopWaiting := context.WithCancel(ctx)
+	running, stopWaiting := context.WithCancel(ctx)
 	var waiting sync.WaitGroup
-	waiting.Go(func() { logWhenReady(starting, n, f) })
+	waiting.Go(func() { logWhenReady(running, n, f) })
+	waiting.Go(func() { watchNodeClock(running, n, f.Logger) })
 	defer waiting.Wait()
 	defer stopWaiting()
 	select {

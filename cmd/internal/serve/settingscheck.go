@@ -22,15 +22,16 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/store/backup"
 	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
 func (a *app) settingsCheck() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "check [serve|frontend] [FLAGS]",
-		Short: "Try the settings against Stripe, the mail server and the place of backups",
+		Short: "Try the settings against Stripe, the mail server, drand and the place of backups",
 		Long: `Try the settings of "serve" or "frontend run" against the real services: ask Stripe whether the account and its key work,
-sign in to the mail server, and list the backups. It moves no money, and the shop need not run. FLAGS are those of that
-command. The exit code is 2 if the file has mistakes, and 3 if a check fails.`,
+sign in to the mail server, fetch a round from each relay of drand, and list the backups. It moves no money, and the shop need
+not run. FLAGS are those of that command. The exit code is 2 if the file has mistakes, and 3 if a check fails.`,
 		Example: `  holdfast settings check --send-to me@example.org
   holdfast settings check frontend --settings /etc/holdfast/holdfast.yaml`,
 		DisableFlagParsing: true,
@@ -63,6 +64,7 @@ command. The exit code is 2 if the file has mistakes, and 3 if a check fails.`,
 		try("settings", s.checkFiles)
 		try("payments", s.checkPayments)
 		try("mail", func(ctx context.Context) (string, error) { return s.checkMail(ctx, *sendTo) })
+		try("drand", s.checkDrand)
 		if s.name == "serve" {
 			try("backups", s.checkBackups)
 		}
@@ -173,6 +175,28 @@ func (s *server) checkMail(ctx context.Context, sendTo string) (string, error) {
 		err = fmt.Errorf("%s (%s)", failure.Message, failure.Code)
 	}
 	return result, err
+}
+
+// checkDrand passes if one relay works, because a draw needs no more.
+func (s *server) checkDrand(ctx context.Context) (string, error) {
+	relays := s.frontend.DrandRelays
+	if len(relays) == 0 {
+		return "no relay is set, so events must not use a beacon", nil
+	}
+	for _, relay := range relays {
+		if err := queue.CheckRelay(relay); err != nil {
+			return "", fmt.Errorf("drand_relays: %w", err)
+		}
+	}
+	failures := queue.ProbeEachRelay(ctx, relays)
+	result := fmt.Sprintf("%d of %d relays work", len(relays)-len(failures), len(relays))
+	for _, err := range failures {
+		result += "; " + err.Error()
+	}
+	if len(failures) == len(relays) {
+		return "", errors.New(result + "; correct drand_relays or the firewall, or set it to [] if no event uses a beacon")
+	}
+	return result, nil
 }
 
 func (s *server) checkBackups(ctx context.Context) (string, error) {

@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -41,6 +42,18 @@ func TestABallotOnASiteWithoutMailGetsAdvice(t *testing.T) {
 	s.equal("with mail", advised("gala"), "false")
 	s.owner.(*caller).SendsNoMail = true
 	s.equal("without mail", []bool{advised("gala"), advised("plain")}, "[true false]")
+}
+
+func TestTheCheckOfABallotTriesDrand(t *testing.T) {
+	s := newShop(t)
+	do(s, organizer.CreateEvent, fileOf("plain"))
+	do(s, organizer.CreateEvent, fileWithBallot(""))
+	fails := func(event string, result error) bool {
+		s.owner.(*caller).ProbeDrand = func(context.Context) error { return result }
+		return strings.Contains(fmt.Sprint(do(s, organizer.CheckEvent, organizer.EventRef{Event: event})), "cannot reach drand")
+	}
+	down := context.DeadlineExceeded
+	s.equal("problems", []bool{fails("gala", nil), fails("gala", down), fails("plain", down)}, "[false true false]")
 }
 
 func TestASaleWithADrawIsProtectedUnlessItsFileSaysOtherwise(t *testing.T) {

@@ -45,13 +45,15 @@ type Config struct {
 	PublicURL string
 	Now       func() time.Time // nil means time.Now
 	// OrderPath is clustersecret.Secrets.StaffOrderPath. Operations cannot make a buyer's link.
-	OrderPath   func(link clustersecret.StaffLink, now time.Time) string
-	Signer      func(context.Context) (*ticketcode.Signer, error)
-	Printer     *ticket.Printer // nil means one that reports nothing
-	Locale      *locale.Locale  // of buyers who chose none; nil means English
-	Members     []string        // the nodes whose health the checks of an event include; only operators may ask them
-	Brands      *brand.Cache    // is told of changes; may be nil
-	Webhooks    webhook.Config  // its endpoints are not used
+	OrderPath func(link clustersecret.StaffLink, now time.Time) string
+	Signer    func(context.Context) (*ticketcode.Signer, error)
+	Printer   *ticket.Printer // nil means one that reports nothing
+	Locale    *locale.Locale  // of buyers who chose none; nil means English
+	Members   []string        // the nodes whose health the checks of an event include; only operators may ask them
+	Brands    *brand.Cache    // is told of changes; may be nil
+	Webhooks  webhook.Config  // its endpoints are not used
+	// ProbeDrand is for eventcheck.Drand. It is nil outside a frontend.
+	ProbeDrand  func(context.Context) error
 	Payments    Payments
 	NoRateLimit bool           // lets staff make any number of calls; for package company, which plays a year in minutes
 	Budget      *budget.Budget // of the frontend; nil means no limits

@@ -162,6 +162,9 @@ var (
 
 	PaymentMode = define[None, holdfast.PaymentMode]("payment_mode", trusted, OfDirectory|NeverStale) // 0: none yet
 	Removals    = define[None, []holdfast.Removal]("removals", programs, OfDirectory)
+
+	// WallClock is the time of the directory's leader, in Unix milliseconds. A node with a wrong clock does not lead.
+	WallClock = define[None, int64]("wall_clock", programs, OfDirectory|NeverStale)
 )
 
 // The credentials of staff. Members is Users with each user's maker and last use.

@@ -14,6 +14,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"math/bits"
 	"net/http"
 	"net/url"
@@ -23,6 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/cache"
+	"github.com/holdfast-db/holdfast/internal/process/dependency"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
@@ -35,6 +37,7 @@ import (
 type Config struct {
 	Secret                *clustersecret.Secrets
 	Captcha               *queue.Captcha
+	Dependencies          *dependency.Monitor
 	CallsMax              int64 // how many requests may wait for the captcha provider at a time
 	Frontends             int
 	AddressJoinsPerMinute float64
@@ -81,10 +84,17 @@ func New(cfg Config) *Checker {
 	}
 }
 
+// WatchCaptcha probes the captcha provider after a failure, until ctx ends.
+func (c *Checker) WatchCaptcha(ctx context.Context) {
+	if c.cfg.Captcha != nil {
+		c.cfg.Dependencies.Watch(ctx, dependency.Captcha, dependency.AfterFailure, c.cfg.Captcha.Probe)
+	}
+}
+
 func (c *Checker) challenger(r *server.Request) *queue.Challenger {
 	event := r.Event.FirstDate()
 	keys := func() mac.Keys { return c.cfg.Secret.Keys(clustersecret.ForChallenges, event) }
-	return &queue.Challenger{Event: event, MACKeys: keys, Captcha: c.cfg.Captcha}
+	return &queue.Challenger{Event: event, MACKeys: keys, Captcha: c.cfg.Captcha, Dependencies: c.cfg.Dependencies}
 }
 
 // rules returns the event's rules, with the difficulty for the visitor's network. That rises by one bit when the network has
@@ -134,6 +144,8 @@ func IsRefusal(err error) bool {
 	return err != nil && (body.Field == "challenge" || body.Field == "delay")
 }
 
+var errNoCaptcha = errors.New("the event needs a captcha, but the settings have none")
+
 func (c *Checker) verify(r *server.Request, key holdfast.QueueKey, answer *queue.ChallengeAnswer) error {
 	own := &r.Event.Spec().Queue
 	if own.Challenge == eventspec.ChallengeNone {
@@ -147,6 +159,10 @@ func (c *Checker) verify(r *server.Request, key holdfast.QueueKey, answer *queue
 		return c.challenger(r).Check(ctx, &rules, key, answer, r.Address.String(), r.Now())
 	}
 	if rules.Challenge == eventspec.ChallengeCaptcha {
+		if c.cfg.Captcha == nil {
+			event := dependency.Part{Name: dependency.Captcha, Organization: r.Event.Spec().Organization, ID: r.Event.Ref.Name}
+			c.cfg.Dependencies.ObservePart(event, errNoCaptcha)
+		}
 		return c.Calls.Do(r.Context(), check)
 	}
 	return check(r.Context())

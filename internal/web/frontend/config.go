@@ -81,8 +81,8 @@ type Config struct {
 	Mailbox *mail.Mailbox
 	// Setup, if set, lets the first owner create the first organization.
 	Setup *staff.Setup
-	// DrandRelays are the URLs from which to fetch drand's public random values for the waiting room's lottery. If nil,
-	// queue.DefaultDrandRelays is used.
+	// DrandRelays are the URLs from which to fetch drand's public random values for draws. There is no default here, so that
+	// no test reaches the public relays.
 	DrandRelays []string
 	// FetchRound, if set, is called instead of asking DrandRelays for the draw's random value. Simulations use it.
 	FetchRound queue.FetchFunc
@@ -137,9 +137,6 @@ func (c *Config) inTestMode() bool {
 func (c Config) withDefaults() Config {
 	c.Limits = c.Limits.withDefaults()
 	c.PublicURL = strings.TrimSuffix(c.PublicURL, "/")
-	if c.DrandRelays == nil {
-		c.DrandRelays = queue.DefaultDrandRelays
-	}
 	c.Locale = cmp.Or(c.Locale, locale.English)
 	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	c.Printer = cmp.Or(c.Printer, &ticket.Printer{Log: c.Logger})

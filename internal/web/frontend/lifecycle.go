@@ -31,6 +31,9 @@ func (s *Server) Open(ctx context.Context) error {
 	}
 	s.beaconFetcher.PaymentsPerSecond = paymentsPerSecond
 	s.wg.Go(func() { s.beaconFetcher.Run(s.ctx) })
+	s.wg.Go(func() { s.beaconFetcher.WatchRelays(s.ctx) })
+	s.wg.Go(func() { s.signIn.WatchProvider(s.ctx) })
+	s.wg.Go(func() { s.bots.WatchCaptcha(s.ctx) })
 	s.wg.Go(func() { s.events.ReportLatencies(s.cfg.Name, paymentsPerSecond, s.cfg.CPUBusy, s.gate.Observe) })
 	s.wg.Go(func() { s.orders.RunSearches(s.ctx) })
 	s.wg.Go(func() { s.checkout.WatchOverduePayments(s.ctx) })

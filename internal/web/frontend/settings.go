@@ -39,11 +39,10 @@ type Settings struct {
 		Script     string `yaml:"script"`
 		Class      string `yaml:"class"`
 	} `yaml:"captcha"`
-	Wallets     []wallet.Settings `yaml:"wallets"`
-	DrandRelays []string          `yaml:"drand_relays"`
-	Theme       brand.Theme       `yaml:"theme"`
-	Language    string            `yaml:"language"`
-	Limits      Limits            `yaml:"limits"`
+	Wallets  []wallet.Settings `yaml:"wallets"`
+	Theme    brand.Theme       `yaml:"theme"`
+	Language string            `yaml:"language"`
+	Limits   Limits            `yaml:"limits"`
 }
 
 // ApplySettings copies settings into the configuration, and reads the secrets that they name.
@@ -54,7 +53,6 @@ func (c *Config) ApplySettings(s *Settings) error {
 	if err := c.readSecrets(s); err != nil {
 		return fail(err)
 	}
-	c.DrandRelays = s.DrandRelays
 	c.Theme = s.Theme
 	c.Locale = locale.Find(cmp.Or(s.Language, locale.English.Tag))
 	if c.Locale == nil {

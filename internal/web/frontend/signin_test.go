@@ -430,15 +430,14 @@ func TestSettingsAreReadStrictly(t *testing.T) {
 oidc: {issuer: https://accounts.example.org, client_id: tickets, client_secret_file: `+secret+`}
 shops: [{issuer: https://shop.example.org, hmac_file: `+secret+`}]
 captcha: {verify_url: https://c.example.org, secret_file: `+secret+`, site_key: k, class: h-captcha}
-drand_relays: [https://relay.example.org]
 theme: {name: Town Hall, colour: "#2f4bc0"}
 limits: {connections: 7, frontends: 2}
 `))
 	if err != nil || c.OIDC.ClientSecret == "" || len(c.Shops) != 1 || c.Captcha.CSSClass != "h-captcha" ||
-		c.Theme.Colour != "#2f4bc0" || len(c.DrandRelays) != 1 || c.Limits.ConnsMax != 7 || c.Limits.Frontends != 2 {
+		c.Theme.Colour != "#2f4bc0" || c.Limits.ConnsMax != 7 || c.Limits.Frontends != 2 {
 		t.Errorf("%+v, %v", c, err)
 	}
-	for what, text := range map[string]string{"a misspelt field": "limit: {}", "one relay instead of a list": "drand_relays: {url: https://relay.example.org}",
+	for what, text := range map[string]string{"a misspelt field": "limit: {}", "one shop instead of a list": "shops: {issuer: https://shop.example.org}",
 		"a colour that is none": `theme: {colour: "#00000"}`,
 		"a shop without a key":  "shops: [{issuer: https://shop.example.org}]", "a secret that is not there": "captcha: {verify_url: https://c.example.org, secret_file: /nowhere}"} {
 		if err := read(new(Config), write("bad", text)); err == nil {

@@ -124,6 +124,7 @@ func (s *Server) buildShared() {
 	s.bots = botcheck.New(botcheck.Config{
 		Secret:                cfg.Secret,
 		Captcha:               cfg.Captcha,
+		Dependencies:          cfg.Dependencies,
 		CallsMax:              limits.callsMax(),
 		Frontends:             limits.Frontends,
 		AddressJoinsPerMinute: limits.AddressJoinsPerMinute,
@@ -142,6 +143,8 @@ func (s *Server) buildShared() {
 		CallsMax:   limits.callsMax(),
 		Log:        cfg.Logger,
 		Now:        cfg.Now,
+
+		Dependencies: cfg.Dependencies,
 	})
 	s.codes = codecheck.New(cfg.Client, s.signIn, limits.Frontends)
 }
@@ -173,6 +176,7 @@ func (s *Server) buildWaitingRoom() {
 	s.beaconFetcher = queue.BeaconFetcher{
 		Relays:       cfg.DrandRelays,
 		Fetch:        cfg.FetchRound,
+		Dependencies: cfg.Dependencies,
 		Client:       cfg.Client,
 		ListEvents:   s.events.Unfinished,
 		Log:          cfg.Logger,
@@ -270,6 +274,7 @@ func (s *Server) buildOffice() {
 		SignIn:       s.signIn,
 		Mailer:       s.mailer,
 		TicketSigner: s.orders.TicketSigner,
+		ProbeDrand:   s.beaconFetcher.Probe,
 		Preview:      s.shop.PreviewEvent,
 		PublicURL:    cfg.PublicURL,
 		UsesHTTPS:    cfg.usesHTTPS(),

@@ -25,7 +25,8 @@ const wrongKeysPerMinute = 60
 func (s *Service) newOperations() *operation.Service {
 	return operation.New(operation.Config{DataClient: s.cfg.Client, Identity: s.cfg.Identity, Vault: s.cfg.Persons,
 		PublicURL: s.cfg.PublicURL, Now: s.cfg.Now, OrderPath: s.cfg.Secret.StaffOrderPath, Printer: s.cfg.Printer,
-		Locale: s.cfg.Locale, Brands: s.cfg.Brands, Webhooks: s.cfg.Webhooks, MailInvitation: s.mailInvitation,
+		ProbeDrand: s.cfg.ProbeDrand,
+		Locale:     s.cfg.Locale, Brands: s.cfg.Brands, Webhooks: s.cfg.Webhooks, MailInvitation: s.mailInvitation,
 		MailAboutAccount: s.mailAboutAccount,
 		Signer:           s.cfg.TicketSigner, Budget: s.cfg.Budget, Payments: s.cfg.Payments,
 		SendsNoMail: !s.cfg.Mailer.CanSend() || s.cfg.Mailbox != nil})

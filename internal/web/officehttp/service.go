@@ -54,6 +54,7 @@ type Config struct {
 	OfferExample bool // owners are offered an example event
 	Locale       *locale.Locale
 	Webhooks     webhook.Config
+	ProbeDrand   func(context.Context) error
 	Mailbox      *mail.Mailbox
 	Setup        *staff.Setup
 	Frontends    int         // how many frontends share the limits per IP address

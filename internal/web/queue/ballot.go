@@ -19,6 +19,7 @@ import (
 type upcomingBallot struct {
 	phase  string
 	closes time.Time
+	beacon holdfast.BeaconKind
 }
 
 // listBallots notes the ballots of an event's current and later phases that this frontend can draw.
@@ -27,7 +28,7 @@ func (b *BeaconFetcher) listBallots(d *upcomingDraw, event *view.Event) {
 	for _, phase := range spec.Phases[spec.PhaseAt(b.Now().UnixMilli()):] {
 		beacon := &phase.Ballot.Beacon
 		if phase.IsBallot() && (beacon.Kind == holdfast.BeaconNone || b.canFetch(beacon)) {
-			d.ballots = append(d.ballots, upcomingBallot{phase.Name, time.UnixMilli(phase.Ballot.Closes.UnixMs)})
+			d.ballots = append(d.ballots, upcomingBallot{phase.Name, time.UnixMilli(phase.Ballot.Closes.UnixMs), beacon.Kind})
 		}
 	}
 	if spec.PaymentRules.Enabled() {
@@ -70,7 +71,7 @@ func (b *BeaconFetcher) drawBallot(ctx context.Context, d *upcomingDraw, ballot 
 	draw := &command.DrawBallot{}
 	if ballot.Round == 0 {
 		draw.Secret = b.BallotSecret(ballot.Digest[:])
-	} else if draw.Beacon, err = b.fetch(ctx, &ballot.Beacon, ballot.Round); err != nil {
+	} else if draw.Beacon, err = b.fetch(ctx, d, &ballot.Beacon, ballot.Round); err != nil {
 		return err
 	}
 	if d.account != "" && b.PaymentsPerSecond != nil {

@@ -3,23 +3,18 @@ package queue
 import (
 	"cmp"
 	"context"
-	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
-	"net/http"
-	"net/url"
-	"strconv"
-	"strings"
+	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/process/dependency"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -37,11 +32,12 @@ import (
 //
 // It draws ballots too, also those without a beacon: see ballot.go.
 type BeaconFetcher struct {
-	Relays       []string  // URLs of drand's HTTP servers (relays); if empty, no rounds are fetched
+	Relays       []string  // URLs of drand's HTTP servers (relays)
 	Fetch        FetchFunc // if nil, rounds are fetched from Relays
 	Client       *client.Client
 	ListEvents   func(context.Context) ([]holdfast.EventSummary, error)
 	Log          *slog.Logger
+	Dependencies *dependency.Monitor
 	Now          func() time.Time
 	PollInterval time.Duration // 0 means beaconPollInterval
 	// BallotSecret returns the randomness for a ballot without a beacon that has this digest.
@@ -52,6 +48,12 @@ type BeaconFetcher struct {
 	upcoming map[holdfast.EventID]*upcomingDraw // accessed only by the Run goroutine, so it needs no lock
 	draws    atomic.Uint64                      // see Draws
 	failures atomic.Uint64                      // see Failures
+
+	needsRelays atomic.Bool // an upcoming draw uses drand
+
+	probeMu  sync.Mutex // held by Probe; guards the next two fields
+	probedAt time.Time
+	probeErr error
 }
 
 // FetchFunc returns one numbered random value (a round) from a public source of randomness (a beacon). Simulations
@@ -78,9 +80,10 @@ const (
 	// settingsMaxAge is how often an event's settings are reloaded, in case the draw's source of randomness has
 	// changed.
 	settingsMaxAge = time.Minute
-	beaconTimeout  = 5 * time.Second // for reading settings, or for fetching and submitting a round
-	relayTimeout   = 2 * time.Second // for one request to one relay
-	roundBytesMax  = 4 << 10         // limits the size of a relay's response
+	beaconTimeout  = relayTimeout + 3*time.Second // for reading settings, or for fetching and submitting a round
+	// roundOverdueAfter is how long after its time a round may be missing: relays and clocks can be a little late.
+	roundOverdueAfter = 10 * time.Second
+	probeMaxAge       = 3 * time.Second
 )
 
 // Draws returns the number of draws whose public random value was fetched and submitted by this frontend.
@@ -117,6 +120,7 @@ func (b *BeaconFetcher) refresh(ctx context.Context) {
 	}
 	now := time.Now()
 	upcoming := map[holdfast.EventID]*upcomingDraw{}
+	needsRelays := false
 	for _, e := range events {
 		d := b.upcoming[e.ID]
 		if d == nil || now.Sub(d.loadedAt) >= settingsMaxAge {
@@ -129,9 +133,16 @@ func (b *BeaconFetcher) refresh(ctx context.Context) {
 		}
 		if d != nil {
 			upcoming[e.ID] = d
+			needsRelays = needsRelays || d.needsRelays()
 		}
 	}
 	b.upcoming = upcoming
+	b.needsRelays.Store(needsRelays)
+}
+
+func (d *upcomingDraw) needsRelays() bool {
+	return !d.done && d.beacon.Kind == holdfast.BeaconQuicknet ||
+		slices.ContainsFunc(d.ballots, func(b upcomingBallot) bool { return b.beacon == holdfast.BeaconQuicknet })
 }
 
 func (b *BeaconFetcher) newUpcomingDraw(event *view.Event, now time.Time) *upcomingDraw {
@@ -145,14 +156,60 @@ func (b *BeaconFetcher) newUpcomingDraw(event *view.Event, now time.Time) *upcom
 // canFetch reports whether this frontend can get a beacon's rounds. Relays have only those of drand's quicknet; a chain needs
 // b.Fetch.
 func (b *BeaconFetcher) canFetch(beacon *holdfast.Beacon) bool {
-	return len(b.Relays) > 0 && (beacon.Kind == holdfast.BeaconQuicknet || beacon.Kind == holdfast.BeaconChain && b.Fetch != nil)
+	return beacon.Kind == holdfast.BeaconQuicknet || beacon.Kind == holdfast.BeaconChain && b.Fetch != nil
 }
 
-func (b *BeaconFetcher) fetch(ctx context.Context, beacon *holdfast.Beacon, round uint64) (holdfast.BeaconRound, error) {
+var errNotPublished = errors.New("the round is not published yet")
+
+// fetch returns the round for a draw, or errNotPublished if it is too early to miss it.
+func (b *BeaconFetcher) fetch(
+	ctx context.Context, d *upcomingDraw, beacon *holdfast.Beacon, round uint64,
+) (r holdfast.BeaconRound, err error) {
 	if b.Fetch != nil {
 		return b.Fetch(ctx, beacon, round)
 	}
-	return fetchRound(ctx, b.Relays, round)
+	age := b.Now().Sub(time.UnixMilli(beacon.RoundTimeMs(round)))
+	if age < 0 {
+		return r, errNotPublished
+	}
+	r, err = fetchRound(ctx, b.Relays, round)
+	if err != nil && age < roundOverdueAfter {
+		return r, errNotPublished
+	} else if err != nil {
+		err = fmt.Errorf("round %d is overdue: %w", round, err)
+	}
+	// Each draw is a part of its own, because relays serve the probe's old round even while drand makes no new ones.
+	b.Dependencies.ObservePart(dependency.Part{Name: dependency.Drand, ID: d.event.Name}, err)
+	return r, err
+}
+
+// WatchRelays probes the relays while an event has a draw ahead that needs them, until ctx ends.
+func (b *BeaconFetcher) WatchRelays(ctx context.Context) {
+	b.Dependencies.Watch(ctx, dependency.Drand, dependency.Regularly, func(ctx context.Context) error {
+		if !b.needsRelays.Load() {
+			return dependency.ErrNotProbed
+		}
+		return b.Probe(ctx)
+	})
+}
+
+// Probe returns nil if a relay serves a valid past round, and dependency.ErrNotProbed if there are no relays. It is safe for
+// concurrent use. Organizers can cause calls, so these share a recent result.
+func (b *BeaconFetcher) Probe(ctx context.Context) error {
+	if len(b.Relays) == 0 {
+		return dependency.ErrNotProbed
+	}
+	b.probeMu.Lock()
+	defer b.probeMu.Unlock()
+	if time.Since(b.probedAt) < probeMaxAge {
+		return b.probeErr
+	}
+	_, err := fetchRound(ctx, b.Relays, probeRound)
+	if ctx.Err() == nil {
+		b.probedAt = time.Now()
+		b.probeErr = err
+	}
+	return err
 }
 
 // submitRound fetches the public random value that a draw is waiting for, and submits it to the shard. It returns true
@@ -167,7 +224,7 @@ func (b *BeaconFetcher) submitRound(ctx context.Context, d *upcomingDraw) (done 
 	if queue.State > holdfast.QueueFrozen {
 		return true
 	}
-	round, err := b.fetch(ctx, &d.beacon, queue.BeaconRound)
+	round, err := b.fetch(ctx, d, &d.beacon, queue.BeaconRound)
 	if errors.Is(err, errNotPublished) {
 		return false
 	}
@@ -191,80 +248,4 @@ func (b *BeaconFetcher) countFailure(ctx context.Context, d *upcomingDraw, round
 		b.Log.Warn("a draw waits for a beacon's round, and this attempt to bring it failed", "event", d.event.Name,
 			"round", round, "err", err)
 	}
-}
-
-// DefaultDrandRelays are the HTTP servers of drand, a public source of randomness for the draw.
-var DefaultDrandRelays = []string{
-	"https://api.drand.sh",
-	"https://api2.drand.sh",
-	"https://api3.drand.sh",
-	"https://drand.cloudflare.com",
-}
-
-// CheckRelay validates the URL of a server of drand, the public source of randomness for the draw.
-func CheckRelay(address string) error {
-	u, err := url.Parse(address)
-	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.RawQuery != "" || u.Fragment != "" {
-		return fmt.Errorf("%q is not the address of a relay, such as %s", address, DefaultDrandRelays[0])
-	}
-	return nil
-}
-
-var errNotPublished = errors.New("the round is not published yet")
-
-// fetchRound fetches one numbered random value (a round) from drand, a public source of randomness. It tries the given
-// servers in order until one returns a valid value. It returns errNotPublished if the round is still in the future.
-func fetchRound(ctx context.Context, relays []string, round uint64) (holdfast.BeaconRound, error) {
-	var failures []error
-	for _, relay := range relays {
-		r, err := fetchFromRelay(ctx, relay, round)
-		if err == nil {
-			return r, nil
-		}
-		if !errors.Is(err, errNotPublished) {
-			failures = append(failures, fmt.Errorf("%s: %w", relay, err))
-		}
-	}
-	if len(failures) == 0 {
-		return holdfast.BeaconRound{}, errNotPublished
-	}
-	return holdfast.BeaconRound{}, errors.Join(failures...)
-}
-
-func fetchFromRelay(ctx context.Context, relay string, round uint64) (r holdfast.BeaconRound, err error) {
-	ctx, cancel := context.WithTimeout(ctx, relayTimeout)
-	defer cancel()
-	address := strings.TrimSuffix(relay, "/") + "/" + draw.QuicknetChain + "/public/" + strconv.FormatUint(round, 10)
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
-	if err != nil {
-		return r, err
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return r, err
-	}
-	defer response.Body.Close()
-	switch response.StatusCode {
-	case http.StatusOK:
-	case http.StatusNotFound, http.StatusTooEarly:
-		return r, errNotPublished
-	default:
-		return r, fmt.Errorf("the relay answered with status %d", response.StatusCode)
-	}
-	var published struct {
-		Round     uint64 `json:"round"`
-		Signature string `json:"signature"`
-	}
-	if err := json.NewDecoder(io.LimitReader(response.Body, roundBytesMax)).Decode(&published); err != nil {
-		return r, fmt.Errorf("the relay's answer is not a round: %w", err)
-	}
-	signature, err := hex.DecodeString(published.Signature)
-	r.Round = round
-	copy(r.Signature[:], signature)
-	beacon := holdfast.Quicknet()
-	if err != nil || published.Round != round || len(signature) != draw.QuicknetSignatureBytes ||
-		!draw.ValidRound(&beacon, &r) {
-		return r, errors.New("the relay's answer is not the round, or its signature is invalid")
-	}
-	return r, nil
 }

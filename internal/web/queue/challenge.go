@@ -18,6 +18,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/process/dependency"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
 )
@@ -35,6 +36,8 @@ type Challenger struct {
 	Event   holdfast.EventID
 	MACKeys func() mac.Keys // returns the keys that authenticate this event's puzzles and wait tokens
 	Captcha *Captcha        // nil if this frontend has no captcha provider
+
+	Dependencies *dependency.Monitor
 }
 
 // Challenge is what a visitor has to do to show that they are not a bot.
@@ -192,10 +195,15 @@ func (c *Challenger) Check(
 		return ErrChallengeRequired
 	}
 	ok, err := c.Captcha.verify(ctx, answer.Captcha, address)
-	if err == nil && !ok {
+	if err != nil {
+		c.Dependencies.Suspect(dependency.Captcha, err) // providers also answer "bad request" to a malformed response
+		return err
+	}
+	if !ok {
 		return ErrChallengeFailed
 	}
-	return err
+	c.Dependencies.Observe(dependency.Captcha, nil)
+	return nil
 }
 
 func epochAt(now time.Time) int64 { return now.Unix() / int64(challengeEpoch/time.Second) }
@@ -282,6 +290,12 @@ const (
 	CaptchaTimeout  = 5 * time.Second
 	captchaBytesMax = 64 << 10
 )
+
+// Probe sends the provider a wrong response. It returns nil if the provider answers, and has no other objection.
+func (c *Captcha) Probe(ctx context.Context) error {
+	_, err := c.verify(ctx, "probe", "192.0.2.1")
+	return err
+}
 
 // verify checks a visitor's captcha response with the provider. If the provider does not answer, it returns
 // ErrChallengeUnavailable, so that the visitor retries.

@@ -132,11 +132,15 @@ func (s *Service) finishOIDC(ctx context.Context, r *server.Request) (
 	}
 	granted, err := p.oauth.Exchange(ctx, r.FormValue("code"), oauth2.VerifierOption(parts[2]))
 	if err != nil {
+		if failure := exchangeFailure(err); failure != nil {
+			s.cfg.Dependencies.ObservePart(tokenPart, failure)
+		}
 		return a, address, "", s.oidcRefusal(err)
 	}
 	idToken, _ := granted.Extra("id_token").(string)
 	failures := p.failures.Load()
 	id, err := p.verifier.Verify(ctx, idToken)
+	s.cfg.Dependencies.ObservePart(tokenPart, err) // the token comes from the provider, so a visitor cannot forge it
 	// If a request to the OIDC provider failed during Verify, report an outage rather than a bad token: the token may
 	// be valid.
 	if err != nil && p.failures.Load() != failures {

@@ -9,6 +9,7 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
+	"github.com/holdfast-db/holdfast/internal/process/dependency"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -50,6 +51,7 @@ func (s *Service) discoverOIDC(ctx context.Context) (*oidcProvider, error) {
 	// Use the server's context, not the request's: the OIDC library keeps it to refresh the provider's keys later.
 	p, err := oidc.NewProvider(oidc.ClientContext(s.ctx, &http.Client{Timeout: signInTimeout, Transport: failures}),
 		c.Issuer)
+	s.cfg.Dependencies.Observe(dependency.OIDC, discoveryFailure(err))
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errSignInUnavailable, err)
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/process/dependency"
 	"github.com/holdfast-db/holdfast/internal/web/botcheck"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
@@ -34,8 +35,9 @@ type Config struct {
 	ReturnTo  []string
 	CallsMax  int64 // how many requests may wait for the OIDC provider at a time
 
-	Log *slog.Logger
-	Now func() time.Time
+	Dependencies *dependency.Monitor
+	Log          *slog.Logger
+	Now          func() time.Time
 }
 
 // Service signs visitors in. It is safe for concurrent use.
