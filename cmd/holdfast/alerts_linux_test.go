@@ -189,6 +189,21 @@ type alertDrill struct {
 	fired []string
 }
 
+// watch starts Prometheus, and returns the rules as they are deployed.
+func (d *alertDrill) watch() (rules string) {
+	rules = readFile(d.T, "../../deploy/prometheus/alerts.yaml")
+	changes := []string{"5s", "500ms", "/identity", "ca/monitor-prometheus"}
+	for _, p := range slices.Concat(d.nodes, d.frontends) {
+		changes = append(changes, p.Name+":7500", p.AdminAddress)
+	}
+	faster := strings.NewReplacer("waiting_seconds) > 7200", "waiting_seconds) > 8", "lag_seconds) > 60", "lag_seconds) > 6")
+	d.write("alerts.yaml", regexp.MustCompile(`(\d)m\b`).ReplaceAllString(faster.Replace(rules), "${1}s"))
+	d.do("ca issue monitor prometheus")
+	config := readFile(d.T, "../../deploy/prometheus/prometheus.yaml")
+	d.query = d.startPrometheus(strings.NewReplacer(changes...).Replace(config))
+	return rules
+}
+
 func (d *alertDrill) firing(name string) bool {
 	return len(d.query(`ALERTS{alertstate="firing",alertname="Holdfast`+name+`"}`)) > 0
 }
@@ -249,16 +264,7 @@ func TestAlerts(t *testing.T) {
 	d.self = self
 	d.env = append(d.env, faultsEnv+"=1")
 	d.open(*previousBuild, "", "")
-	rules := readFile(t, "../../deploy/prometheus/alerts.yaml")
-	changes := []string{"5s", "500ms", "/identity", "ca/monitor-prometheus"}
-	for _, p := range slices.Concat(d.nodes, d.frontends) {
-		changes = append(changes, p.Name+":7500", p.AdminAddress)
-	}
-	rules = strings.Replace(rules, "waiting_seconds) > 7200", "waiting_seconds) > 8", 1)
-	d.write("alerts.yaml", regexp.MustCompile(`(\d)m\b`).ReplaceAllString(rules, "${1}s"))
-	d.do("ca issue monitor prometheus")
-	config := readFile(t, "../../deploy/prometheus/prometheus.yaml")
-	d.query = d.startPrometheus(strings.NewReplacer(changes...).Replace(config))
+	rules := d.watch()
 	d.expect("UpgradeNotFinalized", func() {
 		for _, p := range d.nodes {
 			d.restart(p, d.self)
@@ -289,7 +295,7 @@ func TestAlerts(t *testing.T) {
 	d.paymentFaults()
 	d.outages()
 	for _, m := range regexp.MustCompile(`alert: Holdfast(\w+)`).FindAllStringSubmatch(rules, -1) {
-		if !slices.Contains(d.fired, m[1]) {
+		if !slices.Contains(d.fired, m[1]) && m[1] != siteAlert && m[1] != organizationAlert { // see TestDependencyAlerts
 			t.Errorf("%s has no fault in this test, or no command in the runbook", m[1])
 		}
 	}

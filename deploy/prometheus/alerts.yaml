@@ -75,7 +75,7 @@ groups:
           runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/operating/runbook.md#holdfastlimitnear
       - alert: HoldfastClockWrong
         expr: abs(holdfast_node_clock_offset_seconds) > 0.25
-        for: 5m
+        for: 3m
         labels: {severity: warning}
         annotations:
           summary: "The clock of {{ $labels.instance }} differs from the other members"
@@ -110,10 +110,26 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} turns away waiting visitors or buyers"
           runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/operating/runbook.md#holdfastfrontendoverloaded
+      # A failure counts for 150 s unless it is repeated. With a shorter "for", a single one would fire the next two.
+      - alert: HoldfastDependencyFails
+        expr: max by (job, dependency) (holdfast_dependency_failing) == 1
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "The dependency {{ $labels.dependency }} fails"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/operating/runbook.md#holdfastdependencyfails
+      - alert: HoldfastOrganizationDependencyFails
+        expr: max by (job, dependency, organization) (holdfast_dependency_organization_failing) == 1
+        for: 3m
+        labels: {severity: info}
+        annotations:
+          summary: "The dependency {{ $labels.dependency }} fails for the organization {{ $labels.organization }}"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/operating/runbook.md#holdfastorganizationdependencyfails
       - alert: HoldfastProviderFails
         expr: |-
           sum by (job) (rate(holdfast_settlement_provider_calls_total{end=~"unknown|limited|denied"}[5m]))
           / sum by (job) (rate(holdfast_settlement_provider_calls_total[5m])) > 0.2
+          and sum by (job) (increase(holdfast_settlement_provider_calls_total{end=~"unknown|limited|denied"}[5m])) > 2
         for: 2m
         labels: {severity: critical}
         annotations:
