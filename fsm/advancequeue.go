@@ -303,6 +303,21 @@ func (m *Machine) countCallable(
 	return n, limitedBy
 }
 
+// vacancies returns how many more visitors the available seats and the ceiling allow if all whose turn is running still come,
+// and which of the two is the limit. The leader keeps to it while visitors are still learning of the draw.
+func (m *Machine) vacancies(e *event, rules *eventspec.QueueRules) (uint32, holdfast.LimitedBy) {
+	q := e.queue
+	called := q.expectedArrivals(m.state.clock, rules.CallMs)
+	buyers := buyersForFreeSeats(m.state.stockOfRoom(e), q.admission.ticketsPerOrder)
+	ceiling, _ := q.activeLimits(rules)
+	forSeats := int64(buyers) - int64(q.activeSessions()+called)
+	forSessions := int64(ceiling) - int64(q.entriesByState[holdfast.EntryAdmitted]+called)
+	if forSessions < forSeats {
+		return uint32(max(forSessions, 0)), holdfast.LimitedByCeiling
+	}
+	return uint32(max(forSeats, 0)), holdfast.LimitedByStock
+}
+
 // buyersForFreeSeats estimates how many more buyers the free seats are enough for. It adds 20%, because not all
 // visitors buy. When at most 1% of the seats are free it adds nothing, so that few visitors are admitted only to find
 // the event sold out.

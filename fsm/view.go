@@ -275,6 +275,9 @@ type QueuedEvent struct {
 	Totals QueueTotals
 	// CalledRecently is the part of Queue.Called whose turn began so recently that they are still expected to arrive.
 	CalledRecently uint32
+	// Vacancies is how many more visitors the seats and the ceiling allow, if all of Queue.Called still come.
+	Vacancies          uint32
+	VacanciesLimitedBy holdfast.LimitedBy
 }
 
 // EventsWithQueue returns the events that are configured to have a waiting room, in order of creation. It leaves out
@@ -292,6 +295,7 @@ func (m *Machine) EventsWithQueue() (all []QueuedEvent) {
 			if q != nil {
 				last.Totals = q.admission.totals
 				last.CalledRecently = q.recentlyCalled(m.state.clock, last.Rules.CallMs)
+				last.Vacancies, last.VacanciesLimitedBy = m.vacancies(e, &last.Rules)
 			}
 		}
 	}

@@ -125,13 +125,17 @@ func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, admittin
 	rooms := &g.tasks.waitingRooms
 	queue := &e.Queue
 	inputs := admission.Inputs{
-		CalledTotal:    uint64(queue.CalledUpTo),
-		CalledRecently: int(e.CalledRecently),
-		ArrivedTotal:   e.Totals.Arrived,
-		PaymentsTotal:  e.Totals.Payments,
-		Sessions:       int(queue.Sessions),
-		Browsing:       int(queue.Browsing),
-		BatchWait:      admission.FrontendBatchWait,
+		CalledTotal:        uint64(queue.CalledUpTo),
+		CalledRecently:     int(e.CalledRecently),
+		ArrivedTotal:       e.Totals.Arrived,
+		PaymentsTotal:      e.Totals.Payments,
+		Sessions:           int(queue.Sessions),
+		Browsing:           int(queue.Browsing),
+		SinceDraw:          g.clock.Now().Sub(queue.DrawnAt),
+		TurnLength:         time.Duration(e.Rules.CallMs) * time.Millisecond,
+		Vacancies:          int(e.Vacancies),
+		VacanciesLimitedBy: e.VacanciesLimitedBy,
+		BatchWait:          admission.FrontendBatchWait,
 	}
 	if state, err := g.lockLeaderState(); err == nil {
 		inputs.Report = state.latencyReports.Merged(g.leaseTime(), e.ID)

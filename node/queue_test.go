@@ -396,3 +396,26 @@ func TestLeaderDrawsWithoutALateBeacon(t *testing.T) {
 		}
 	})
 }
+
+// Visitors of a large crowd learn of the draw up to 37 seconds late. Their seats and sessions are kept so long, and no longer.
+func TestOpeningKeepsThePlacesOfLateVisitors(t *testing.T) {
+	for limit, c := range map[holdfast.LimitedBy]struct{ seats, ceiling uint32 }{
+		holdfast.LimitedByStock:   {100, 1000},
+		holdfast.LimitedByCeiling: {1000, 60},
+	} {
+		inCluster(t, 1, node.Config{}, func(t *testing.T, cl *cluster) {
+			rules := eventspec.QueueRules{Ceiling: c.ceiling}
+			crowd := newCrowd(t, cl, c.seats, rules, 5*time.Second, 10*time.Second, 10*time.Second)
+			time.Sleep(8 * time.Second)
+			crowd.join(500)
+			time.Sleep(42 * time.Second)
+			if q, _ := crowd.queueView(); q.CalledUpTo < 60 || q.CalledUpTo > 63 || q.LimitedBy != limit {
+				t.Errorf("%s allows 60 visitors, but %d were called, limited by %s", limit, q.CalledUpTo, q.LimitedBy)
+			}
+			time.Sleep(10 * time.Second)
+			if q, _ := crowd.queueView(); q.CalledUpTo < 110 {
+				t.Errorf("%s: after the opening, only %d were called", limit, q.CalledUpTo)
+			}
+		})
+	}
+}

@@ -18,6 +18,12 @@ type Inputs struct {
 	Sessions       int    // open sessions
 	Browsing       int    // open sessions that have no hold yet
 
+	SinceDraw  time.Duration
+	TurnLength time.Duration // the call window
+	// Vacancies is how many more visitors the seats and the ceiling allow, if all who were called still come.
+	Vacancies          int
+	VacanciesLimitedBy holdfast.LimitedBy
+
 	Report // what the frontends measured in the last second
 	// BatchWait is the part of Report.HoldLatency for which a hold waits for its batch at any load. It says nothing about the
 	// servers, and so does not lower the gain.
@@ -47,6 +53,10 @@ const (
 	// all of them on idle machines, at a gain of fullRoomGain or more.
 	increaseMax  = 300
 	fullRoomGain = 1.5
+
+	// The opening lasts for this share of a turn after the draw. By then every visitor knows of the draw: frontends let a
+	// large crowd poll up to a quarter of a turn after it, plus jitter and the age of a cached answer.
+	openingShare = 3. / 8
 
 	silentStepsMax = 10 // a request that is not answered in this many seconds has timed out
 
@@ -112,6 +122,11 @@ func (in *Inputs) withoutBatchWait(latency time.Duration) time.Duration {
 // due counts the called visitors who have arrived or have had time to.
 func (in *Inputs) due() float64 { return float64(in.CalledTotal) - float64(in.CalledRecently) }
 
+// isOpening reports whether some visitors may not know of the draw yet. SinceDraw is negative if leaders' clocks differ.
+func (in *Inputs) isOpening() bool {
+	return in.SinceDraw.Abs().Seconds() < openingShare*in.TurnLength.Seconds()
+}
+
 // ended counts the sessions that are over.
 func (in *Inputs) ended() float64 { return float64(in.ArrivedTotal) - float64(in.Sessions) }
 
@@ -134,8 +149,9 @@ func (c *Controller) Step(in Inputs, elapsed time.Duration) (count int, limitedB
 	c.pay.add(float64(in.PaymentsTotal)-float64(c.last.PaymentsTotal), in.ended()-c.last.ended(), dt)
 	c.last = in
 	c.HoldLatency = c.holds.median(in.HoldLatency)
+	checkoutLatency := c.checkouts.median(in.CheckoutLatency)
 
-	g := gain(in.withoutBatchWait(c.HoldLatency), c.checkouts.median(in.CheckoutLatency), in.FastestHold)
+	g := gain(in.withoutBatchWait(c.HoldLatency), checkoutLatency, in.FastestHold)
 	// The floor gets a sale going, whose throughput is still 0. It falls quickly on servers that are too weak for it.
 	seconds := floorRiseSeconds
 	if g < 1 {
@@ -162,11 +178,24 @@ func (c *Controller) Step(in Inputs, elapsed time.Duration) (count int, limitedB
 	if g > rampUpGain {
 		limitedBy = holdfast.LimitedByRampUp
 	}
-	if allowed := in.OrdersPerSecondMax / c.pay.value(); allowed > 0 && allowed < rate {
+	allowed := in.OrdersPerSecondMax / c.pay.value()
+	if checkoutLatency > checkoutGoal { // a backlog at the provider shrinks only while fewer payments begin than it allows
+		allowed *= checkoutGoal.Seconds() / checkoutLatency.Seconds()
+	}
+	if allowed > 0 && allowed < rate {
 		rate = allowed
 		limitedBy = holdfast.LimitedByProvider
 	}
-	whole, rest := math.Modf(c.carry + rate/c.showUp.value())
+	showUp := c.showUp.value()
+	if in.isOpening() && showUp < c.showUp.prior {
+		// The missing visitors may only be late. Call no others in their place, although the state machine keeps seats and
+		// sessions for them only during an eighth of the turn.
+		showUp = c.showUp.prior
+		if float64(in.Vacancies) < rate/showUp {
+			return in.Vacancies, in.VacanciesLimitedBy
+		}
+	}
+	whole, rest := math.Modf(c.carry + rate/showUp)
 	c.carry = rest
 	return int(min(whole, math.MaxInt32)), limitedBy
 }

@@ -21,6 +21,9 @@ type Scenario struct {
 	OrdersPerSecondMax float64 // orders per second that the payment provider accepts; 0: no limit
 	WaitingAtStart     int     // visitors who wait when the sale opens, at second 0
 	Arrivals           []Flow  // visitors who arrive later
+	// PollBudget is the polls a second that the frontends allow. With 0, all visitors learn of the draw at once.
+	PollBudget int
+	ManualDraw bool // the draw has no time that the frontends know beforehand
 
 	ShowUpShare      float64       // share of admitted visitors who open a session in time
 	ReturnShare      float64       // share of no-shows who come back later and are requeued
@@ -33,6 +36,7 @@ type Scenario struct {
 	HoldTTL          time.Duration // lifetime of a hold
 	EntryLatency     time.Duration // fixed time to commit one log entry
 	CommandLatency   time.Duration // additional latency per command
+	ProviderCapacity float64       // payments a second beyond which checkouts wait for the provider; 0: they never wait
 	FrontendCapacity int           // number of browsing visitors that saturates the frontends' CPU; 0: no limit
 	OverloadedS      float64       // seconds at the start that the latency figures leave out
 	Faults           []Fault
@@ -56,20 +60,21 @@ type Fault struct {
 
 // Sample records the state of the simulation at the end of one second.
 type Sample struct {
-	Second      int
-	Called      int     // visitors admitted in this second
-	Arrived     int     // sessions opened in this second
-	Target      float64 // arrivals a second that the controller allows
-	Active      int     // open sessions
-	Browsing    int     // open sessions without a hold
-	Waiting     int
-	Free        int // Free, Held and Sold count tickets
-	Held        int
-	Sold        int
-	Orders      int // orders in this second
-	HoldP99     float64
-	LimitedBy   string // what limited admission; see holdfast.LimitedBy
-	DuringFault bool
+	Second       int
+	Called       int     // visitors admitted in this second
+	Arrived      int     // sessions opened in this second
+	Target       float64 // arrivals a second that the controller allows
+	Active       int     // open sessions
+	Browsing     int     // open sessions without a hold
+	Waiting      int
+	Free         int // Free, Held and Sold count tickets
+	Held         int
+	Sold         int
+	Orders       int // orders in this second
+	HoldP99      float64
+	CheckoutWait float64 // median wait for the provider, in seconds
+	LimitedBy    string  // what limited admission; see holdfast.LimitedBy
+	DuringFault  bool
 
 	controllerRan bool
 	couldAdmit    bool // visitors were waiting and tickets were available
@@ -125,6 +130,8 @@ type run struct {
 	paidAt                    []float64 // time of each order
 
 	latenciesThisSecond []float64 // latency of each hold in the current second, in ms
+	checkoutsThisSecond []float64 // seconds that each checkout has waited for the provider
+	providerBusyUntil   float64
 	holds               []timedHold
 	samples             []Sample
 }
@@ -209,18 +216,34 @@ func (r *run) leaderless() bool {
 }
 
 func (r *run) inputs() admission.Inputs {
+	vacancies, limitedBy := r.vacancies()
 	return admission.Inputs{
-		CalledTotal:    r.calledTotal,
-		CalledRecently: r.calledRecently(),
-		ArrivedTotal:   r.arrivedTotal,
-		PaymentsTotal:  r.soldTotal,
-		Sessions:       r.active,
-		Browsing:       r.browsing,
+		CalledTotal:        r.calledTotal,
+		CalledRecently:     r.calledRecently(),
+		ArrivedTotal:       r.arrivedTotal,
+		PaymentsTotal:      r.soldTotal,
+		Sessions:           r.active,
+		Browsing:           r.browsing,
+		SinceDraw:          time.Duration(r.now * float64(time.Second)),
+		TurnLength:         r.TurnLength,
+		Vacancies:          vacancies,
+		VacanciesLimitedBy: limitedBy,
 		Report: admission.Report{
-			OrdersPerSecondMax: r.OrdersPerSecondMax,
+			OrdersPerSecondMax: r.providerLimit(),
+			CheckoutLatency:    time.Duration(quantile(r.checkoutsThisSecond, 0.9) * float64(time.Second)),
 			HoldLatency:        time.Duration(quantile(r.latenciesThisSecond, 0.9) * float64(time.Millisecond)),
 		},
 	}
+}
+
+// providerLimit returns the limit that the frontends report. Like payment.RateBudget, it begins with a guess, and learns
+// from each payment how many requests one needs.
+func (r *run) providerLimit() float64 {
+	if r.ProviderCapacity == 0 {
+		return r.OrdersPerSecondMax
+	}
+	guessShare := 100 / (100 + float64(r.soldTotal))
+	return guessShare*r.OrdersPerSecondMax + (1-guessShare)*0.97*r.ProviderCapacity
 }
 
 // calledRecently returns how many visitors got their turn within the last TurnLength/8 and have not entered the shop
@@ -274,6 +297,8 @@ func (r *run) tick() {
 	s.Orders = r.ordersSince(r.now - 1)
 	s.HoldP99 = quantile(r.latenciesThisSecond, 0.99)
 	r.latenciesThisSecond = r.latenciesThisSecond[:0]
+	s.CheckoutWait = quantile(r.checkoutsThisSecond, 0.5)
+	r.checkoutsThisSecond = r.checkoutsThisSecond[:0]
 	r.samples = append(r.samples, s)
 }
 

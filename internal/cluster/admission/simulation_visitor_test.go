@@ -1,12 +1,18 @@
 package admission_test
 
+import (
+	"time"
+
+	"github.com/holdfast-db/holdfast/internal/web/queue"
+)
+
 // This file simulates what a visitor does after being admitted from the waiting room. Each action that needs a command
 // goes through the simulated shard.
 
 // callVisitor tells a visitor that they may now enter the shop. The visitor may or may not do so in time.
 func (r *run) callVisitor(number int) {
 	window := r.TurnLength.Seconds()
-	delay := r.exponential(r.ShowDelay)
+	delay := max(r.learnsOfDraw(number)-r.now, 0) + r.exponential(r.ShowDelay)
 	if r.rng.Float64() < r.ShowUpShare && delay < window {
 		calledAt := r.now
 		r.after(delay, func() { r.startSession(calledAt) })
@@ -23,6 +29,25 @@ func (r *run) callVisitor(number int) {
 			})
 		}
 	})
+}
+
+// learnsOfDraw returns the second of a visitor's first poll that shows the draw. The intervals are the frontends' own.
+func (r *run) learnsOfDraw(number int) float64 {
+	if r.PollBudget == 0 || number >= r.WaitingAtStart {
+		return 0
+	}
+	const cacheTime = time.Second
+	document := queue.StatusDocument{Joined: uint32(r.WaitingAtStart)}
+	at := -time.Duration(r.rng.Int64N(int64(10 * time.Minute)))
+	for at < cacheTime {
+		untilDraw := max(-at, 0)
+		if r.ManualDraw {
+			untilDraw = 0
+		}
+		document.SetPollIntervals(r.PollBudget, r.TurnLength, untilDraw)
+		at += queue.Jitter(document.Outlook(0).NextPoll, r.rng.Uint32())
+	}
+	return at.Seconds()
 }
 
 func (r *run) startSession(calledAt float64) {
@@ -96,7 +121,7 @@ func (r *run) hold(units int) {
 	switch p := r.rng.Float64(); {
 	case p < r.PayShare && pay < ttl:
 		// A purchase costs the shard two commands: one to begin the payment and one for the sale.
-		r.after(pay, func() {
+		r.checkOutAfter(pay, func() {
 			r.shard.submit(func(float64) {
 				r.shard.submit(func(float64) {
 					r.held -= units
@@ -113,6 +138,23 @@ func (r *run) hold(units int) {
 	default:
 		r.expire(r.now, ttl, returnTickets)
 	}
+}
+
+// checkOutAfter begins a payment after the given seconds, and calls pay when the provider's rate limit allows it.
+func (r *run) checkOutAfter(seconds float64, pay func()) {
+	if r.ProviderCapacity == 0 {
+		r.after(seconds, pay)
+		return
+	}
+	r.after(seconds, func() {
+		const burstSeconds = 0.5 // as in payment.RateBudget
+		r.providerBusyUntil = max(r.providerBusyUntil, r.now-burstSeconds) + 1/r.ProviderCapacity
+		wait := max(r.providerBusyUntil-r.now, 0.01)
+		r.after(wait, func() {
+			r.checkoutsThisSecond = append(r.checkoutsThisSecond, wait)
+			pay()
+		})
+	})
 }
 
 // expire schedules returnTickets for the time at which a hold expires. Periods without a leader delay the expiry,

@@ -93,8 +93,9 @@ func (d *StatusDocument) SetPollIntervals(budget int, turnLength, untilDraw time
 	waiting := d.Joined - min(d.Joined, d.CalledUpTo)
 	longest := min(float64(waiting)/halfBudget, PollIntervalMax.Seconds())
 	// The draw could put any visitor first, so before the draw everyone's next poll must come soon after the draw time.
+	// Jitter can add a fifth. Admission waits only so long for these polls: see openingShare in package admission.
 	if d.Seed == "" {
-		longest = min(longest, (untilDraw + turnLength/4).Seconds())
+		longest = min(longest, (untilDraw*5/6 + turnLength/4).Seconds())
 	}
 	longest = max(longest, pollIntervalMin.Seconds())
 	// The other half of the budget goes to the visitors near the front, who poll every (people ahead / step) seconds.

@@ -162,3 +162,15 @@ func TestPollsComeBeforeTheTurn(t *testing.T) {
 		t.Error("visitors who joined together poll at the same time")
 	}
 }
+
+// The waiting room's controller waits three eighths of a turn for visitors who have not heard of the draw.
+func TestEveryVisitorLearnsOfTheDrawSoon(t *testing.T) {
+	const turn = 2 * time.Minute
+	for untilDraw := time.Duration(0); untilDraw < 10*time.Minute; untilDraw += 10 * time.Second {
+		d := StatusDocument{Joined: 5_000_000}
+		d.SetPollIntervals(PollBudgetDefault, turn, untilDraw)
+		if late := Jitter(d.Outlook(0).NextPoll, 0xFFFF) - untilDraw; late > turn/3 {
+			t.Fatalf("a visitor who polls %v before the draw learns of it after %v", untilDraw, late)
+		}
+	}
+}
