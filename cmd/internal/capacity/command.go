@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -24,6 +25,7 @@ var defaultCostsJSON []byte
 // Command returns the "holdfast event capacity" command.
 func Command(out *console.Console) *cobra.Command {
 	var s Sale
+	var ticketsPerDate, dates int
 	var costsFile string
 	var noCDN bool
 	c := &cobra.Command{
@@ -40,23 +42,36 @@ docs/operating/capacity.md.`,
 			if err != nil {
 				return err
 			}
-			s.Tickets = cmp.Or(s.Tickets, file.Spec.Capacity())
-			s.Queue = file.Spec.Queue
-			s.CDN = !noCDN
-			if err := s.check(); err != nil {
+			if len(file.Dates) > 1 && cmd.Flags().Changed("dates") {
+				return console.Usage(cmd, "--dates: the file has its own %d dates; for several such shows, use --shows", len(file.Dates))
+			}
+			if err := s.check(ticketsPerDate, dates); err != nil {
 				return console.Usage(cmd, "%v", err)
+			}
+			sale := largestOnSale(file.Events(), time.Now())
+			s.Tickets = dates * cmp.Or(ticketsPerDate*sale.dates, sale.tickets)
+			s.Queue = sale.queue
+			s.CDN = !noCDN
+			if s.Tickets == 0 {
+				return console.Usage(cmd, "the file has no tickets")
 			}
 			costs, err := readCosts(costsFile)
 			if err != nil {
 				return console.Usage(cmd, "--measured: %v", err)
 			}
-			return out.Print(New(s, costs))
+			plan := New(s, costs)
+			if sale.dates < len(file.Dates) {
+				plan.warn("the plan is for %d of %d dates: the others go on sale at other times, or are over or cancelled",
+					sale.dates, len(file.Dates))
+			}
+			return out.Print(plan)
 		},
 	}
 	f := c.Flags()
 	f.IntVar(&s.Visitors, "visitors", 0, "number of people who join the waiting room, for all dates together")
-	f.IntVar(&s.Tickets, "tickets", 0, "tickets of each date; 0: as in the file")
-	f.IntVar(&s.Dates, "dates", 1, "number of such events that go on sale together")
+	f.IntVar(&ticketsPerDate, "tickets", 0, "tickets of each date; 0: as in the file")
+	f.IntVar(&dates, "dates", 1, "number of dates of the show, if the file has only one; they share a waiting room and a shard")
+	f.IntVar(&s.Shows, "shows", 1, "number of such shows that go on sale together, each with its own waiting room")
 	f.Float64Var(&s.TicketsPerOrder, "tickets-per-order", 2.5, "average size of an order")
 	f.DurationVar(&s.ArriveWithin, "arrive-within", 10*time.Minute, "time in which the visitors arrive")
 	f.DurationVar(&s.SellWithin, "sell-within", 30*time.Minute, "time in which the tickets should be sold")
@@ -70,15 +85,16 @@ docs/operating/capacity.md.`,
 }
 
 // check returns an error for the first flag that is out of range.
-func (s *Sale) check() error {
+func (s *Sale) check(ticketsPerDate, dates int) error {
 	const month = 31 * 24 * 3600
 	for _, f := range []struct {
 		name       string
 		value, max float64
 		unit       string
 	}{
-		{"visitors", float64(s.Visitors), 1e8, ""}, {"tickets", float64(s.Tickets), holdfast.UnitsPerEventMax, ""},
-		{"dates", float64(s.Dates), 500, ""}, {"tickets-per-order", s.TicketsPerOrder, holdfast.UnitsPerHoldMax, ""},
+		{"visitors", float64(s.Visitors), 1e8, ""}, {"tickets", float64(cmp.Or(ticketsPerDate, 1)), holdfast.UnitsPerEventMax, ""},
+		{"dates", float64(dates), eventspec.DatesMax, ""}, {"shows", float64(s.Shows), 500, ""},
+		{"tickets-per-order", s.TicketsPerOrder, holdfast.UnitsPerHoldMax, ""},
 		{"provider-limit", float64(s.ProviderLimit), 1e5, ""}, {"cores", float64(s.Cores), 1024, ""},
 		{"arrive-within", s.ArriveWithin.Seconds(), month, " seconds"}, {"sell-within", s.SellWithin.Seconds(), month, " seconds"},
 		{"shopping", s.ShoppingTime.Seconds(), 3600, " seconds"},

@@ -28,8 +28,9 @@ type Costs struct {
 
 // Sale describes the size of a ticket sale and the expected demand. All numbers must be positive.
 type Sale struct {
-	Tickets, Dates  int // tickets per event, and the number of events that go on sale together
-	Visitors        int // total across all dates
+	Tickets         int // of one show, on all its dates
+	Shows           int // that go on sale together; each has one waiting room and one shard
+	Visitors        int // of all shows
 	TicketsPerOrder float64
 	ArriveWithin    time.Duration
 	SellWithin      time.Duration // the organizer's target time to sell out
@@ -42,6 +43,7 @@ type Sale struct {
 
 // Plan lists the machines, settings and rate limits that a sale needs.
 type Plan struct {
+	Tickets    int     `json:"tickets"` // of all shows and dates
 	JoinsPerS  float64 `json:"joins_per_s"`
 	OrdersPerS float64 `json:"orders_per_s"`
 
@@ -52,7 +54,7 @@ type Plan struct {
 
 	PollBudget int `json:"polls_per_second"` // status polls per second allowed for all queues together
 	InFlight   int `json:"in_flight"`        // limit on concurrent requests per frontend
-	// Ceiling is the number of visitors per event who may shop at the same time.
+	// Ceiling is the number of visitors per waiting room who may shop at the same time.
 	Ceiling         int `json:"ceiling"`
 	CDNRequestsPerS int `json:"cdn_requests_per_s"`
 
@@ -80,9 +82,9 @@ func ceil(x float64) int { return int(math.Ceil(x - 1e-9)) }
 // New computes the resources that a sale needs. It assumes the worst case, in which the load from arriving, waiting and
 // buying visitors peaks at the same time.
 func New(s Sale, c Costs) Plan {
-	orders := min(float64(s.Tickets*s.Dates)/s.TicketsPerOrder, float64(s.Visitors)*orderShare)
+	orders := min(float64(s.Tickets*s.Shows)/s.TicketsPerOrder, float64(s.Visitors)*orderShare)
 	p := Plan{JoinsPerS: float64(s.Visitors) / s.ArriveWithin.Seconds(), OrdersPerS: orders / s.SellWithin.Seconds(),
-		Cores: s.Cores, Warnings: []string{}}
+		Tickets: s.Tickets * s.Shows, Cores: s.Cores, Warnings: []string{}}
 	if !s.Queue.Enabled {
 		p.warn("the event has no waiting room; the plan assumes one: add queue to the event file")
 		s.Queue.Enabled = true
@@ -96,7 +98,7 @@ func New(s Sale, c Costs) Plan {
 		queue.PollBudgetDefault)
 	// Visitors far back in the queues use half of PollBudget, the allowed polls per second. Visitors near the front of
 	// each queue poll more often, which adds to that.
-	polls := max(p.PollBudget, p.PollBudget/2+s.Dates*queue.ExtraPollsPerSecondMax)
+	polls := max(p.PollBudget, p.PollBudget/2+s.Shows*queue.ExtraPollsPerSecondMax)
 	cacheablePerS := min(float64(polls), float64(s.Visitors)) + p.JoinsPerS*filesPerVisit
 	frontendMs := p.JoinsPerS*c.VisitorMs + p.OrdersPerS*(c.OrderMs-c.NodeOrderMs)
 	if s.CDN {
@@ -111,7 +113,12 @@ func New(s Sale, c Costs) Plan {
 	// so warn if their total load exceeds one machine.
 	leaderMs := p.OrdersPerS * c.NodeOrderMs * leaderShare
 	p.Nodes = nodesMin
-	p.Shards = min(ceil(leaderMs/1000), s.Dates, holdfast.ShardsMax)
+	p.Shards = min(ceil(leaderMs/1000), s.Shows, holdfast.ShardsMax)
+	if cores := leaderMs / 1000 / float64(s.Shows); cores > 1 {
+		p.warn("one shard is too little, and all dates of a show share one: it needs %v to sell them. "+
+			"Allow that time, or split the dates into at least %d shows",
+			time.Duration(cores*float64(s.SellWithin)).Round(time.Second), ceil(cores))
+	}
 	if leaderMs > machineMs {
 		p.warn("nodes need %d cores, because every node applies every order", ceil(leaderMs/1000/cpuShare))
 	}
@@ -125,7 +132,7 @@ func New(s Sale, c Costs) Plan {
 // concurrent requests (p.InFlight), leaving room for joins that wait for their batch.
 func (p *Plan) planJoins(s *Sale) {
 	perFrontend := p.JoinsPerS / float64(p.Frontends)
-	wait, ok := queue.PredictBatchInterval(s.ArriveWithin, p.Frontends, perFrontend/float64(s.Dates))
+	wait, ok := queue.PredictBatchInterval(s.ArriveWithin, p.Frontends, perFrontend/float64(s.Shows))
 	if !ok {
 		p.warn(
 			"a queue would be full, with %d batches of joins: open it for a shorter time, or use fewer and larger frontends",
@@ -140,7 +147,7 @@ func (p *Plan) planAdmission(s *Sale, orders float64) {
 	ordersPerRequest := paidShare * payment.RateLimits{}.PaymentsPerSecond() / payment.TotalLimitDefault
 	p.EndpointLimit = ceil(p.OrdersPerS / ordersPerRequest / endpointsPerTotal)
 	p.ProviderLimit = p.EndpointLimit * endpointsPerTotal
-	admitsPerS := p.OrdersPerS / orderShare / float64(s.Dates)
+	admitsPerS := p.OrdersPerS / orderShare / float64(s.Shows)
 	p.Ceiling = ceil(admitsPerS * s.ShoppingTime.Seconds()) // Little's law: sessions = admission rate × session length
 	speed := math.Inf(1)
 	for _, limit := range []struct {
@@ -169,7 +176,7 @@ func (p *Plan) warn(format string, args ...any) {
 // Table prints the plan with the settings that it recommends.
 func (p Plan) Table(w io.Writer) {
 	row := func(name, format string, args ...any) { console.Row(w, name, fmt.Sprintf(format, args...)) }
-	row("load", "%.0f joins and %.1f orders per second", p.JoinsPerS, p.OrdersPerS)
+	row("load", "%.0f joins and %.1f orders per second, for %d tickets", p.JoinsPerS, p.OrdersPerS, p.Tickets)
 	row("nodes", "%d with %d cores each; --shards %d", p.Nodes, p.Cores, p.Shards)
 	row("frontends", "%d with %d cores each, of which one may fail", p.Frontends, p.Cores)
 	row("settings", "limits: {frontends: %d, in_flight: %d, polls_per_second: %d}",

@@ -16,7 +16,7 @@ import (
 func tour() (Sale, Costs) {
 	c := Costs{VisitorMs: 0.3, OrderMs: 20, NodeOrderMs: 10}
 	c.Bare.Request = 0.05
-	return Sale{Tickets: 48_000, Dates: 50, Visitors: 14_000_000, TicketsPerOrder: 2.5, ArriveWithin: 700 * time.Second,
+	return Sale{Tickets: 48_000, Shows: 50, Visitors: 14_000_000, TicketsPerOrder: 2.5, ArriveWithin: 700 * time.Second,
 		SellWithin: 24_000 * time.Second, ShoppingTime: 4 * time.Minute, ProviderLimit: 100, Cores: 4, CDN: true,
 		Queue: eventspec.QueueRules{Enabled: true, Ceiling: 2000, CallMs: 160_000}}, c
 }
@@ -25,6 +25,7 @@ func TestPlanOfATour(t *testing.T) {
 	// The expected number of frontends is 5: 20,000 joins/s need 6 cores, and 40 orders/s need 0.4 cores. That takes
 	// four 4-core machines at half load, plus one spare.
 	want := Plan{
+		Tickets:                 2_400_000,
 		JoinsPerS:               20_000,
 		OrdersPerS:              40,
 		Nodes:                   3,
@@ -83,6 +84,45 @@ func TestCommandPlansAFileAndNamesWrongFlags(t *testing.T) {
 		c.SilenceUsage = true
 		if err := c.Execute(); !strings.Contains(fmt.Sprint(err, &out), want) {
 			t.Errorf("%q: %v\n%s", args, err, &out)
+		}
+	}
+}
+
+func TestDatesOfAShowShareAWaitingRoomAndAShard(t *testing.T) {
+	const show = `name: tour
+venue: {name: Stadium, time_zone: Europe/London}
+currency: gbp
+tiers: [{name: Stand, price: 65}]
+sections: [{name: Floor, tier: Stand, capacity: 60000}]
+queue: {}
+`
+	const dates = "dates: [{starts: 2090-06-01 20:00}, {starts: 2090-06-02 20:00}, {starts: 2090-06-03 20:00}]\n"
+	const ownOnSales = "phases: [{name: All, opens: 30d before start, waiting_room: true}]"
+	for _, c := range []struct {
+		file, flags string
+		want        []string
+	}{
+		{dates, "", []string{"40.0 orders", "a ceiling of at least 12000", "the provider's rate limit is 100"}},
+		{"", "--dates 3", []string{"40.0 orders", "a ceiling of at least 12000"}},
+		{dates, "--tickets 100", []string{"for 300 tickets"}},
+		{dates, "--sell-within 6m", []string{"--shards 1", "one shard is too little", "at least 3 shows"}},
+		{"", "--shows 3 --sell-within 6m", []string{"--shards 3", "a ceiling of at least 20000"}},
+		{dates + ownOnSales, "", []string{"for 60000 tickets", "1 of 3 dates"}},
+		{strings.Replace(dates, "2090", "2020", 1), "", []string{"for 120000 tickets", "2 of 3 dates"}},
+		{dates, "--dates 3", []string{"--dates: the file has its own 3 dates"}},
+		{"", "--tickets -1", []string{"--tickets must be"}},
+	} {
+		var out bytes.Buffer
+		cmd := Command(&console.Console{Out: &out, Err: &out})
+		cmd.SetIn(strings.NewReader(show + c.file))
+		cmd.SetArgs(strings.Fields("- --visitors 2000000 " + c.flags))
+		cmd.SilenceErrors = true
+		cmd.SilenceUsage = true
+		got := fmt.Sprint(cmd.Execute(), &out)
+		for _, want := range c.want {
+			if !strings.Contains(got, want) {
+				t.Errorf("%q with %q lacks %q:\n%s", c.file, c.flags, want, got)
+			}
 		}
 	}
 }
