@@ -154,8 +154,8 @@ func (b *buyer) chooseDate(name string) {
 
 // preferredDates returns the dates of a tour in the buyer's order. Each is the favourite of equally many buyers.
 func (b *buyer) preferredDates() []string {
-	first := b.buyerNumber % max(len(b.brief.Dates), 1)
-	return slices.Concat(b.brief.Dates[first:], b.brief.Dates[:first])
+	first := b.buyerNumber % max(len(b.dates), 1)
+	return slices.Concat(b.dates[first:], b.dates[:first])
 }
 
 // openSeatMap loads the page with the seat map, and follows its changes until stop is called.

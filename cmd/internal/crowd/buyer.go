@@ -222,7 +222,7 @@ func (b *buyer) requestWrite(ctx context.Context, send func(context.Context) err
 // searchDates looks for seats on the map. For a tour it opens the list of dates first, and goes on to the next date when
 // one is sold out.
 func (b *buyer) searchDates(ctx context.Context) (hold buyerHold, result outcome) {
-	if len(b.brief.Dates) == 0 {
+	if len(b.dates) == 0 {
 		return b.searchMap(ctx)
 	}
 	if err := b.open(ctx, "/dates"); err != nil {

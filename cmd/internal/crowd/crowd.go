@@ -19,7 +19,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
@@ -58,12 +57,12 @@ type Crowd struct {
 
 	cfg   Config
 	brief rehearsal.Brief
-	event view.Event
+	event view.Event              // the date that has the waiting room
+	dates []string                // the names of all that share it; empty if there is only one
+	plans map[string]*seatingPlan // by the name of the date
 	// frontends[i] is the list cfg.Frontends, rotated by i positions. Different buyers use different rotations, which
 	// spreads the load evenly over the frontends.
 	frontends      [][]string
-	rows           []frontRow              // front rows of all sections, best first
-	general        []holdfast.SectionIndex // sections with general admission
 	http           *http.Client
 	cdn            cdn
 	files          sync.Map    // caches the asset paths for each kind of page
@@ -122,15 +121,15 @@ func Join(ctx context.Context, site rehearsal.Site, cfg Config) (*Crowd, error) 
 	if err != nil {
 		return nil, err
 	}
-	event, err := brief.Event()
+	dates, err := brief.Events()
 	if err != nil {
 		return nil, err
 	}
-	return newCrowd(cfg, brief, event), nil
+	return newCrowd(cfg, brief, dates...), nil
 }
 
-func newCrowd(cfg Config, brief rehearsal.Brief, event view.Event) *Crowd {
-	crowd := &Crowd{cfg: cfg, brief: brief, event: event, queueNumbers: map[uint32]struct{}{},
+func newCrowd(cfg Config, brief rehearsal.Brief, dates ...view.Event) *Crowd {
+	crowd := &Crowd{cfg: cfg, brief: brief, event: dates[0], queueNumbers: map[uint32]struct{}{},
 		pollSlots: map[time.Duration]*pollSlot{}, record: Record{Refused: map[string]int{}, Retried: map[string]int{}}}
 	connections := pools{arrivals: newPool(), others: newPool()}
 	crowd.http = &http.Client{Transport: connections}
@@ -140,7 +139,14 @@ func newCrowd(cfg Config, brief rehearsal.Brief, event view.Event) *Crowd {
 	for i := range cfg.Frontends {
 		crowd.frontends = append(crowd.frontends, slices.Concat(cfg.Frontends[i:], cfg.Frontends[:i]))
 	}
-	crowd.findGoodSeats()
+	crowd.plans = map[string]*seatingPlan{}
+	for i := range dates {
+		name := dates[i].Spec.Name
+		crowd.plans[name] = newSeatingPlan(&dates[i])
+		if len(dates) > 1 {
+			crowd.dates = append(crowd.dates, name)
+		}
+	}
 	return crowd
 }
 

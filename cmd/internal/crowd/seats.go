@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
@@ -71,7 +72,7 @@ func (b *buyer) fetchAvailability(ctx context.Context) (sale availability, err e
 	}); err == nil {
 		err = json.Unmarshal(doc, &sale)
 	}
-	for _, extra := range b.event.Spec.Extras() {
+	for _, extra := range b.plan().spec.Extras() {
 		if int(extra) < len(sale.Sections) {
 			sale.Sections[extra].Free = 0
 		}
@@ -133,21 +134,23 @@ func (b *buyer) tryHold(ctx context.Context, want visitor.SeatSelection) (buyerH
 
 // firstChoice returns the buyer's preferred selection.
 func (b *buyer) firstChoice(count int) visitor.SeatSelection {
+	plan := b.plan()
 	switch kind := b.rng.IntN(100); {
-	case kind < pickOnMapShare && len(b.rows) > 0:
+	case kind < pickOnMapShare && len(plan.rows) > 0:
 		return b.pickOnMap(count)
-	case (kind < pickOnMapShare+generalShare || len(b.rows) == 0) && len(b.general) > 0:
+	case (kind < pickOnMapShare+generalShare || len(plan.rows) == 0) && len(plan.general) > 0:
 		return visitor.SeatSelection{
-			General: &visitor.General{Section: int(b.general[b.rng.IntN(len(b.general))]), Count: count},
+			General: &visitor.General{Section: int(plan.general[b.rng.IntN(len(plan.general))]), Count: count},
 		}
 	}
-	tier := b.rng.IntN(len(b.event.Spec.Tiers))
+	tier := b.rng.IntN(len(plan.spec.Tiers))
 	return visitor.SeatSelection{Best: &visitor.Best{Count: count, Tier: &tier}}
 }
 
 // pickOnMap chooses adjacent seats on the map. Rows near the front are chosen more often.
 func (b *buyer) pickOnMap(count int) (want visitor.SeatSelection) {
-	r := b.rows[int(float64(len(b.rows))*b.rng.Float64()*b.rng.Float64())]
+	plan := b.plan()
+	r := plan.rows[int(float64(len(plan.rows))*b.rng.Float64()*b.rng.Float64())]
 	count = min(count, r.seats)
 	from := uint32(r.first) + uint32(b.rng.IntN(r.seats-count+1))
 	for i := range count {
@@ -162,9 +165,18 @@ type frontRow struct {
 	seats int
 }
 
-// findGoodSeats finds the front rows and the sections with general admission.
-func (crowd *Crowd) findGoodSeats() {
-	event := &crowd.event
+// seatingPlan has the seats that buyers prefer on one date.
+type seatingPlan struct {
+	spec    *eventspec.Spec
+	rows    []frontRow              // front rows of all sections, best first
+	general []holdfast.SectionIndex // sections with general admission
+}
+
+// plan returns the seating plan of the date that the buyer looks at.
+func (b *buyer) plan() *seatingPlan { return b.plans[b.eventName()] }
+
+func newSeatingPlan(event *view.Event) *seatingPlan {
+	plan := &seatingPlan{spec: &event.Spec}
 	for i := range event.Spec.Sections {
 		sec := &event.Spec.Sections[i]
 		index := holdfast.SectionIndex(i)
@@ -172,13 +184,14 @@ func (crowd *Crowd) findGoodSeats() {
 			continue
 		}
 		if sec.General() {
-			crowd.general = append(crowd.general, index)
+			plan.general = append(plan.general, index)
 			continue
 		}
 		for r := range sec.Rows[:(len(sec.Rows)+2)/3] {
 			if first, ok := event.Layout.Unit(eventspec.SeatLocation{Section: index, Row: r}); ok {
-				crowd.rows = append(crowd.rows, frontRow{first, int(sec.Rows[r].Seats)})
+				plan.rows = append(plan.rows, frontRow{first, int(sec.Rows[r].Seats)})
 			}
 		}
 	}
+	return plan
 }

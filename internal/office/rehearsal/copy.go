@@ -79,7 +79,7 @@ func copyOf(original *eventspec.Spec, name, show, account string, prequeue time.
 	return s
 }
 
-// MakeCopy copies an event, and the coming dates of its show that have as many seats, as far as SeatsMax allows. It opens
+// MakeCopy copies an event, and the coming dates that share its waiting room, as far as SeatsMax allows. It opens
 // their waiting room. After an error, call RemoveCopies.
 func MakeCopy(ctx context.Context, c *client.Client, original *view.Event, key, account string, plan *Plan) (
 	copies []view.Event, _ error) {
@@ -121,10 +121,18 @@ func datesToCopy(ctx context.Context, c *client.Client, original *view.Event) ([
 	dates, err := c.Dates(ctx, original)
 	dates = slices.DeleteFunc(dates, func(date view.Event) bool {
 		return date.ID == original.ID || CheckOriginal(&date.Spec, time.Now()) != nil ||
-			date.Spec.Units() != original.Spec.Units() || date.Spec.Queue != original.Spec.Queue
+			!eventplan.ShareWaitingRoom(&original.Spec, &date.Spec)
 	})
 	dates = slices.Insert(dates, 0, *original)
-	return dates[:min(len(dates), SeatsMax/max(original.Spec.Capacity(), 1))], err
+	var seats, specBytes int
+	for i := range dates {
+		seats += dates[i].Spec.Capacity()
+		specBytes += len(dates[i].Spec.Append(nil))
+		if i > 0 && (seats > SeatsMax || specBytes > briefBytesMax/2) { // a Brief has them in base64
+			return dates[:i], err
+		}
+	}
+	return dates, err
 }
 
 func copyPicture(ctx context.Context, c *client.Client, from *view.Event, to holdfast.EventRef) error {

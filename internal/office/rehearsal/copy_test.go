@@ -2,6 +2,7 @@ package rehearsal
 
 import (
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
@@ -87,6 +88,47 @@ func TestACopyIsHiddenSendsNoMailAndLeavesNothingBehind(t *testing.T) {
 			}
 			if after, err := c.Event(ctx, original.EventRef); err != nil || after.Version != original.Version {
 				t.Errorf("the original has version %d: %v", after.Version, err)
+			}
+		})
+	}
+}
+
+func TestACopyHasTheDatesOfOneWaitingRoomWhateverTheirSize(t *testing.T) {
+	for name, test := range map[string]struct {
+		sale        string
+		seats, want []int
+	}{
+		"other venues":   {"queue: {}", []int{100, 300, 200}, []int{100, 300, 200}},
+		"too many seats": {"queue: {}", []int{90_000, 80_000, 70_000}, []int{90_000, 80_000}},
+		"one on-sale":    {"phases: [{name: All, opens: 2090-01-01 10:00, waiting_room: true}]", []int{9, 9, 9}, []int{9, 9, 9}},
+		"own on-sales":   {"phases: [{name: All, opens: 30d before start, waiting_room: true}]", []int{9, 9, 9}, []int{9}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := testcluster.New(t, testcluster.Config{}).Client()
+			file, err := eventfile.Parse("event.yaml", []byte(`name: tour
+venue: {name: Arena, time_zone: Europe/Berlin}
+currency: eur
+tiers: [{name: all, price: 9}]
+sections: [{name: Floor, tier: all, capacity: 1}]
+dates: [{starts: 2090-06-01 20:00}, {starts: 2090-06-02 20:00}, {starts: 2090-06-03 20:00}]
+`+test.sale))
+			must(t, err)
+			dates := file.Events()
+			for i, date := range dates {
+				date.Sections[0].Capacity = uint32(test.seats[i])
+				_, err := eventplan.Put(t.Context(), c, date)
+				must(t, err)
+			}
+			original, err := c.Event(t.Context(), client.Named(dates[0].Name))
+			must(t, err)
+			copies, err := MakeCopy(t.Context(), c, &original, "key", "acct_test", &Plan{})
+			must(t, err)
+			var got []int
+			for _, date := range copies {
+				got = append(got, date.Spec.Capacity())
+			}
+			if !slices.Equal(got, test.want) {
+				t.Errorf("the copies have %v seats, want %v", got, test.want)
 			}
 		})
 	}

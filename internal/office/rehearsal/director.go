@@ -289,13 +289,11 @@ func (d *Director) Join(_ context.Context, in JoinRequest) (Brief, error) {
 	}
 	d.hear(d.machines[i], Joined)
 
-	brief := Brief{Plan: plan, Machine: i, Spec: d.room().Spec.Append(nil), FullPrices: d.room().FullPrices}
+	brief := Brief{Plan: plan, Machine: i}
 	brief.VisitorsBefore = plan.Visitors * i / plan.Machines
 	brief.Visitors = plan.Visitors*(i+1)/plan.Machines - brief.VisitorsBefore
-	if len(d.cfg.Dates) > 1 {
-		for _, date := range d.cfg.Dates {
-			brief.Dates = append(brief.Dates, date.Name)
-		}
+	for _, date := range d.cfg.Dates {
+		brief.Dates = append(brief.Dates, Date{Spec: date.Spec.Append(nil), FullPrices: date.FullPrices})
 	}
 	return brief, nil
 }

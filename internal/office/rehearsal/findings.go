@@ -60,8 +60,8 @@ func diagnose(r *organizer.RehearsalReport, selling []organizer.SalePoint, origi
 			}
 		}
 	}
-	// A limit that decided comes before a fault that did not get the chance, and a fault before the slowness that it explains.
-	add(d.crowdMachine(), d.provider(), d.rate(), d.ceiling(), d.slowDisk(), d.proxyCache(), d.servers())
+	add(d.crowdMachine()) // first, because it puts all shares in doubt
+	add(d.causesByShare()...)
 	r.Cause = causeNone
 	if len(r.Findings) > 0 {
 		r.Cause = r.Findings[0].Cause
@@ -70,6 +70,28 @@ func diagnose(r *organizer.RehearsalReport, selling []organizer.SalePoint, origi
 	if original != nil {
 		add(d.realWaitingRoom(original))
 	}
+}
+
+// causesByShare returns the findings, or nil, for what may have set the pace: the largest share of the sale first. A slow
+// disk and a missing cache act by slowing the servers. So they have the servers' share, and come before them.
+func (d diagnosis) causesByShare() (sorted []*organizer.RehearsalFinding) {
+	type cause struct {
+		limit   holdfast.LimitedBy
+		finding *organizer.RehearsalFinding
+	}
+	causes := []cause{
+		{holdfast.LimitedByProvider, d.provider()},
+		{holdfast.LimitedByRate, d.rate()},
+		{holdfast.LimitedByCeiling, d.ceiling()},
+		{holdfast.LimitedByLatency, d.slowDisk()},
+		{holdfast.LimitedByLatency, d.proxyCache()},
+		{holdfast.LimitedByLatency, d.servers()},
+	}
+	slices.SortStableFunc(causes, func(a, b cause) int { return cmp.Compare(d.shareOf(b.limit), d.shareOf(a.limit)) })
+	for _, c := range causes {
+		sorted = append(sorted, c.finding)
+	}
+	return sorted
 }
 
 // shareOf returns for which share of the sale a limit decided how many visitors were let in.
@@ -108,12 +130,16 @@ func (d diagnosis) byLimit(limit holdfast.LimitedBy, f organizer.RehearsalFindin
 }
 
 func (d diagnosis) provider() *organizer.RehearsalFinding {
+	advice := "Ask the provider for a higher limit some weeks ahead, and enter it with the account."
+	if d.servers() == nil {
+		advice += " More servers would not help."
+	}
 	return d.byLimit(holdfast.LimitedByProvider, organizer.RehearsalFinding{
 		Cause: causeProvider,
 		Title: "The payment provider's limit held the sale back",
 		Text: fmt.Sprintf("With %s requests a second, the waiting room lets in only as many people as can pay.",
 			count(int(d.ProviderLimit))),
-		Advice: "Ask the provider for a higher limit some weeks ahead, and enter it with the account. More servers would not help.",
+		Advice: advice,
 	})
 }
 

@@ -79,7 +79,7 @@ func (r *Remote) Deliver(ctx context.Context, in Delivery) (out Progress, _ erro
 const (
 	retryDelay = 250 * time.Millisecond
 	tryTimeout = 10 * time.Second
-	// briefBytesMax has room for the largest description of an event.
+	// briefBytesMax has room for the largest description of an event. datesToCopy keeps those of a show within it.
 	briefBytesMax = 16 << 20
 )
 

@@ -50,6 +50,38 @@ func TestTheReportNamesTheCause(t *testing.T) {
 	}
 }
 
+func TestTheLargestShareLeads(t *testing.T) {
+	for _, c := range []struct {
+		first   string // the limit for 32 % of the sale
+		rest    string
+		writeMs float64
+		want    string
+	}{
+		{"provider", "latency", 2, "servers provider"},
+		{"provider", "latency", 80, "slow_disk servers provider"},
+		{"latency", "provider", 80, "provider slow_disk servers"},
+		{"rate", "ceiling", 2, "ceiling rate"},
+		{"provider", "stock", 80, "provider slow_disk"},
+	} {
+		r := saleLimitedBy(c.rest, 100)
+		for i := range 32 {
+			r.Timeline[i].LimitedBy = c.first
+		}
+		r.Disks[0].WriteMs = c.writeMs
+		diagnose(r, r.Timeline, nil)
+		var causes []string
+		for _, f := range r.Findings {
+			causes = append(causes, f.Cause)
+			if strings.Contains(c.want, causeServers) && strings.Contains(f.Advice, "servers would not help") {
+				t.Errorf("%+v: the advice is %q", c, f.Advice)
+			}
+		}
+		if strings.Join(causes, " ") != c.want || r.Cause != causes[0] {
+			t.Errorf("%+v: the cause is %s, of %v", c, r.Cause, causes)
+		}
+	}
+}
+
 func TestTheReportSaysWhereTheRealSaleWillDiffer(t *testing.T) {
 	for want, original := range map[string]*Original{
 		"no waiting room": {},

@@ -2,6 +2,7 @@ package rehearsal
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
 
@@ -65,20 +66,30 @@ type Brief struct {
 	// The machine has this many visitors, whose numbers follow VisitorsBefore.
 	Visitors, VisitorsBefore int
 
-	Spec       []byte   // of the date that has the waiting room, encoded
-	FullPrices []int64  // see view.Event
-	Dates      []string // all that share the waiting room; empty if there is only one
+	Dates []Date // all that share the waiting room, first the one that keeps its queue
 }
 
-// Event returns the description, the layout and the prices of the event.
-func (b *Brief) Event() (view.Event, error) {
-	spec, err := eventspec.Decode(b.Spec)
-	if err != nil {
-		return view.Event{}, err
+// Date is what the crowd needs to choose seats on one date.
+type Date struct {
+	Spec       []byte  // encoded
+	FullPrices []int64 // see view.Event
+}
+
+// Events returns the description, the layout and the prices of each date. There is at least one.
+func (b *Brief) Events() (events []view.Event, _ error) {
+	if len(b.Dates) == 0 {
+		return nil, errors.New("the site has named no event: use the same version of holdfast as the site")
 	}
-	e := view.Event{Spec: spec, FullPrices: b.FullPrices}
-	e.Layout = e.Spec.FreshLayout()
-	return e, nil
+	for _, date := range b.Dates {
+		spec, err := eventspec.Decode(date.Spec)
+		if err != nil {
+			return nil, err
+		}
+		e := view.Event{Spec: spec, FullPrices: date.FullPrices}
+		e.Layout = e.Spec.FreshLayout()
+		events = append(events, e)
+	}
+	return events, nil
 }
 
 // Stage says how far a machine is.
