@@ -42,7 +42,7 @@ var repairAdvice = map[DifferenceKind]string{
 	RefundNotRecorded:           "the refund was made at the provider: order refund takes the tickets back, and no money moves again; payments reconcile --accept-refunds leaves them valid",
 	RefundMissingAtProvider:     "run payments reconcile --repair: the order then says that the refund failed, and the organizer returns the money",
 	DisputeDiffers:              "run payments reconcile --repair: the shard gets the state of each dispute; if the difference stays, the log says why",
-	MissingAtProvider:           "check which account the workers' keys belong to; if it is the right one, refund the order",
+	MissingAtProvider:           "check which account the workers' keys belong to, and whether a shop of your own took the money elsewhere; if it was never paid, refund the order",
 	EffectDeadLettered:          "remove the cause, then run payments retry; or return the money of a refund by other means, then run payments mark-refunded",
 	OrderWithoutPayment:         "this is a bug: please report it; refunding the order ends the difference",
 }

@@ -259,6 +259,41 @@ func TestReconcileFindsEveryDifference(t *testing.T) {
 	}
 }
 
+// A shop with the Go client can give an order any payment id, even one that the provider refuses to look up.
+func TestReconcileReportsAnUnknownPaymentIDBesideOtherDifferences(t *testing.T) {
+	for _, id := range []payment.Ref{"pay_1", "pi_unknown"} {
+		inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
+			disputed := w.buy(1, "pm_card_visa")
+			w.offline()
+			w.must(w.bank.Act(disputed.paying.Ref, sandbox.ActDispute, sandbox.ActArguments{}))
+			w.halt()
+			b := w.beginWithoutPayment()
+			_, err := w.client.Sell(w.ctx, client.SellRequest{Event: w.event, Hold: b.hold.ID, SaleKind: holdfast.SoldByPayment,
+				Attempt: 1, Amount: b.quote.Total, Payment: string(id), Mode: b.quote.Mode, Account: b.quote.Account})
+			w.must(err)
+			for effect, err := range w.client.Effects(w.ctx, w.event) {
+				w.must(err)
+				if effect.Kind == holdfast.EffectCapture {
+					w.must(w.client.ReportEffect(w.ctx, client.EffectReport{Event: w.event, Effect: effect.ID,
+						Result: holdfast.EffectDone, Amount: effect.Amount}))
+				}
+			}
+			w.start()
+
+			r, err := w.worker.Reconcile(w.ctx, w.event, settlement.ReconcileOptions{Repair: true})
+			if err != nil || len(r.Differences) != 2 {
+				t.Fatalf("%s: got %+v, %v", id, r.Differences, err)
+			}
+			if d := r.Differences[0]; d.Kind != settlement.DisputeDiffers || !d.Repaired {
+				t.Errorf("%s: the other order has %+v", id, d)
+			}
+			if d := r.Differences[1]; d.Kind != settlement.MissingAtProvider || d.Payment != id || d.Hold != b.hold.ID {
+				t.Errorf("%s: its order has %+v", id, d)
+			}
+		})
+	}
+}
+
 // TestRefundThatFailsLater: the provider reports that a refund succeeded, but half a minute later the bank rejects it.
 // Once the provider's webhook arrives, the order shows the failed refund. The organizer then pays the buyer by bank
 // transfer, which clears the alarm.

@@ -378,9 +378,16 @@ func (w *Worker) recheck(
 		var p *payment.Payment
 		if d.Payment != "" {
 			current, err := w.fetchPatiently(ctx, d.Payment)
-			if err == nil {
+			switch kind := payment.KindOf(err); {
+			case err == nil:
 				p = &current
-			} else if payment.KindOf(err) != payment.NotFound {
+			case kind == payment.Invalid:
+				// Only this payment cannot be read, for example because its id is another provider's. Report it as first
+				// found, but repair nothing from a state that was not confirmed.
+				d.atProvider = nil
+				found = append(found, d)
+				continue
+			case kind != payment.NotFound:
 				return suspected, err
 			}
 		}
