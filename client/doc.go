@@ -14,8 +14,8 @@
 //
 // Package holdfast has the types that calls take and return, and package view has an event's state. Describe an event
 // with package eventspec, or load its file with eventfile. Package admin operates the cluster, ticket verifies the
-// codes on tickets, and clienttest runs a cluster in memory for your tests. Visitors pass the waiting room through the
-// HTTP API.
+// codes on tickets, and clienttest runs a cluster in memory for your tests. Package storefront takes visitors through a
+// waiting room, without which Hold is refused with holdfast.SessionRequired, and encrypts a buyer for their order.
 //
 // # Errors
 //

@@ -2,6 +2,8 @@ package clienttest
 
 import (
 	"context"
+	"crypto/rand"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"os"
@@ -18,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -28,8 +31,9 @@ type Config struct {
 
 // Cluster is a running cluster. Its methods are safe for concurrent use.
 type Cluster struct {
-	cluster *testcluster.Cluster
-	dir     string // temporary folder for the certificates
+	cluster    *testcluster.Cluster
+	dir        string // temporary folder for the certificates and the master keys
+	masterKeys *person.MasterKeys
 
 	mu         sync.Mutex
 	authority  *authority.Authority
@@ -51,6 +55,11 @@ func New(cfg Config) *Cluster {
 	must(err)
 	c := &Cluster{dir: dir, identities: map[identity.Role]*identity.Identity{}}
 	c.authority, err = authority.Create(filepath.Join(dir, "authority"), "clienttest")
+	must(err)
+	var key [32]byte
+	rand.Read(key[:])
+	must(os.WriteFile(c.MasterKeysFile(), hex.AppendEncode(nil, key[:]), 0o600))
+	c.masterKeys, err = person.ReadMasterKeys(c.MasterKeysFile())
 	must(err)
 	c.cluster = testcluster.Start(testcluster.Config{Shards: cfg.Shards, Identity: c.identity(identity.Member)}, must)
 	return c
@@ -112,10 +121,15 @@ func (c *Cluster) Staff(user holdfast.User, opts ...client.Option) *client.Clien
 }
 
 // Organizer returns a caller for the operations of package organizer, which executes them in this process with an
-// operator's rights. It has no secrets, so operations on buyers' names and on ticket codes fail.
+// operator's rights. It can read buyers' names, but operations on ticket codes fail.
 func (c *Cluster) Organizer() organizer.Caller {
-	return operation.New(operation.Config{DataClient: c.Client(identity.Operator), Now: c.Now}).AsOperator("")
+	operator := c.Client(identity.Operator)
+	vault := person.NewVault(c.masterKeys, person.StoreOf(operator))
+	return operation.New(operation.Config{DataClient: operator, Vault: vault, Now: c.Now}).AsOperator("")
 }
+
+// MasterKeysFile returns the path of the keys that encrypt buyers' personal data, for storefront.New.
+func (c *Cluster) MasterKeysFile() string { return filepath.Join(c.dir, "master-keys") }
 
 // LoadEvent creates an event and opens its sale, as an operator. It panics if the cluster refuses the event.
 func (c *Cluster) LoadEvent(spec eventspec.Spec) holdfast.EventRef {

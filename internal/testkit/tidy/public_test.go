@@ -15,7 +15,7 @@ import (
 func TestOutsidersNeedNoInternalPackage(t *testing.T) {
 	t.Chdir(root)
 	for _, dir := range []string{"client", "client/admin", "client/ballot", "client/clienttest", "client/clienttrace",
-		"client/email", "client/eventfile", "client/organizer", "client/ticket", "fsm/eventspec", "fsm/view"} {
+		"client/email", "client/eventfile", "client/organizer", "client/storefront", "client/ticket", "fsm/eventspec", "fsm/view"} {
 		names, _ := filepath.Glob(dir + "/*.go")
 		if len(names) == 0 {
 			t.Errorf("%s has no files", dir)

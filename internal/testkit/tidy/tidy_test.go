@@ -42,6 +42,7 @@ var importRules = []struct{ pkg, banned, reason string }{
 		`internal/office/.*|internal/web/officehttp`,
 		"what buyers reach does not depend on the organizers' side",
 	},
+	{`client/storefront`, `node|rpc|fsm|internal/office/.*|github.com/(hashicorp|stripe)/.*`, "a shop imports no server"},
 	{`node|rpc`, frontends + `|client(/.*)?|github.com/stripe/.*`, "a node talks to no third party"},
 	{
 		`client|client/admin|client/organizer`,
