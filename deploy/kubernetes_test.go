@@ -126,9 +126,46 @@ frontend:
 		"--recipient") {
 		t.Error("the backups cannot be turned off")
 	}
-	for _, wrong := range []string{"node.replicas=2", "node.replica=3", "frontend.payments=stripe", "backup.every=0"} {
+	for _, wrong := range []string{"node.replicas=2", "node.replica=3", "frontend.payments=stripe", "backup.every=0",
+		"node.affinity.nodeAfinity.a=b", "frontend.tolerations=all", "backup.nodeSelector.ssd=true"} {
 		if _, err := try("helm", "template", "helm/holdfast", "--set", wrong); err == nil {
 			t.Errorf("%s was accepted", wrong)
+		}
+	}
+}
+
+func TestHelmPlacesEachComponent(t *testing.T) {
+	const placement = `NAME:
+  nodeSelector: {pool: NAME}
+  tolerations: [{key: NAME, operator: Exists, effect: NoExecute, tolerationSeconds: 1000000}]
+  affinity:
+    nodeAffinity:
+      requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: ssd, operator: Exists}]}]}
+    podAntiAffinity:
+      requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: NAME, labelSelector: {matchLabels: {app: database}}}]
+`
+	want := map[string]string{
+		"node":     "node:app=database kubernetes.io/hostname:app.kubernetes.io/instance=shop,app.kubernetes.io/name=holdfast-node",
+		"frontend": "frontend:app=database",
+		"backup":   "backup:app=database",
+	}
+	text := ""
+	for name := range want {
+		text += strings.ReplaceAll(placement, "NAME", name)
+	}
+	values := filepath.Join(t.TempDir(), "values.yaml")
+	must(t, os.WriteFile(values, []byte(text), 0o644))
+	pods, _ := check(t, run(t, "helm", "template", "shop", "helm/holdfast", "-f", values))
+	for name, pod := range pods {
+		if pod.NodeSelector["pool"] != name || pod.Tolerations[0].Key != name || pod.Affinity.NodeAffinity == nil {
+			t.Errorf("%s has %v, %v and %v", name, pod.NodeSelector, pod.Tolerations, pod.Affinity)
+		}
+		var avoids []string
+		for _, term := range pod.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution {
+			avoids = append(avoids, term.TopologyKey+":"+labels.FormatLabels(term.LabelSelector.MatchLabels))
+		}
+		if got := strings.Join(avoids, " "); got != want[name] {
+			t.Errorf("%s avoids %s, want %s", name, got, want[name])
 		}
 	}
 }

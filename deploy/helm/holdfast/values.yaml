@@ -12,6 +12,9 @@ node:
   storageClass: ""
   # No CPU limit: a throttled leader misses its heartbeats.
   resources: {requests: {cpu: "2", memory: 2Gi}, limits: {memory: 2Gi}}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {} # is added to the rule that no two nodes share a machine
   extraArgs: []
 
 frontend:
@@ -24,6 +27,9 @@ frontend:
   connections: 0 # connection limit per frontend; 0: 20,000, or as many as its limits allow
   settings: {} # extra entries for the settings file: see docs/reference/settings.md
   resources: {requests: {cpu: "1", memory: 1Gi}, limits: {memory: 1Gi}}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
   extraArgs: [] # such as --mail-config=/secrets/mail.yaml
   ingress:
     className: "" # such as nginx; empty: no Ingress
@@ -38,6 +44,9 @@ backup: # the location and the recipients are in the secret RELEASE-backup
   keep: 48
   claim: "" # a PersistentVolumeClaim to mount at /backups, instead of S3
   resources: {requests: {cpu: 100m, memory: 256Mi}, limits: {memory: 1Gi}}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
   extraArgs: [] # such as --personal-days=14
 
 # Namespaces that the network policies let in.

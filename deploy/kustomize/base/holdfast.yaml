@@ -150,6 +150,9 @@ spec:
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
+      nodeSelector: {}
+      tolerations: []
+      affinity: {}
       containers:
         - name: backup # it has no probes: the nodes report the age of the last backup, and two alerts watch that
           image: "holdfast:v0.1.0"
@@ -208,6 +211,9 @@ spec:
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
+      nodeSelector: {}
+      tolerations: []
+      affinity: {}
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
@@ -303,12 +309,9 @@ spec:
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
-      affinity:
-        podAntiAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-node}
+      nodeSelector: {}
+      tolerations: []
+      affinity: {"podAntiAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[{"labelSelector":{"matchLabels":{"app.kubernetes.io/instance":"holdfast","app.kubernetes.io/name":"holdfast-node"}},"topologyKey":"kubernetes.io/hostname"}]}}
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1

@@ -30,6 +30,23 @@ securityContext:
   seccompProfile: {type: RuntimeDefault}
 {{- end }}
 
+{{/* Where the pods of a component run. Argument: its values */}}
+{{- define "holdfast.scheduling" -}}
+nodeSelector: {{ toJson (.nodeSelector | default dict) }}
+tolerations: {{ toJson (.tolerations | default list) }}
+affinity: {{ toJson (.affinity | default dict) }}
+{{- end }}
+
+{{/* The same for the nodes. Two never share a machine, whatever affinity the values add: its loss could cost the quorum. */}}
+{{- define "holdfast.nodeScheduling" -}}
+{{- $labels := include "holdfast.labels" (list . "node") | fromYaml }}
+{{- $apart := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" $labels) }}
+{{- $required := "requiredDuringSchedulingIgnoredDuringExecution" }}
+{{- $terms := append (dig "affinity" "podAntiAffinity" $required list .Values.node) $apart }}
+{{- $affinity := dict "podAntiAffinity" (dict $required $terms) }}
+{{- include "holdfast.scheduling" (mergeOverwrite (deepCopy .Values.node) (dict "affinity" $affinity)) }}
+{{- end }}
+
 {{- define "holdfast.container" -}}
 env:
   - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}

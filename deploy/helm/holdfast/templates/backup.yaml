@@ -16,6 +16,7 @@ spec:
       labels: {{ $labels }}
     spec:
       {{- include "holdfast.pod" . | nindent 6 }}
+      {{- include "holdfast.scheduling" $b | nindent 6 }}
       containers:
         - name: backup # it has no probes: the nodes report the age of the last backup, and two alerts watch that
           image: {{ quote .Values.image }}

@@ -19,6 +19,7 @@ spec:
       annotations: {checksum/settings: {{ sha256sum $settings | quote }}}
     spec:
       {{- include "holdfast.pod" . | nindent 6 }}
+      {{- include "holdfast.scheduling" $f | nindent 6 }}
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1

@@ -16,12 +16,7 @@ spec:
       labels: {{ $labels }}
     spec:
       {{- include "holdfast.pod" . | nindent 6 }}
-      affinity:
-        podAntiAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels: {{ $labels }}
+      {{- include "holdfast.nodeScheduling" . | nindent 6 }}
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
