@@ -261,6 +261,7 @@ func (b *ballotScript) useOffers(decided holdfast.Ballot, winners []purchase) {
 	b.sell(winners[0])
 	b.complete(holdfast.EffectCapture, winners[0])
 	b.send(holdfast.OK, &command.Release{Buyer: winners[1].buyer, Hold: winners[1].hold})
+	b.submit(&command.RemindWinners{}) // it is refused if the time to pay is over
 	// The declined seats are for at most four entries, so further offers are of seats whose offers have expired.
 	b.await("the offers of unpaid seats", func(state holdfast.Ballot) bool { return state.Offers > decided.Winners+4 })
 }

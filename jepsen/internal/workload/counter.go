@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 // playCounter is the script of a box office. It sells in each way of payment while the public cannot buy, and the
@@ -45,7 +46,7 @@ func playCounter(s *script) {
 	s.send(holdfast.OK, &command.CancelInvoice{Order: unpaid})
 	s.send(holdfast.OK, &command.Refund{Order: cash, Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{1},
 		ReturnSeats: true})
-	sell(holdfast.SoldByCard, 1, 3)
+	card := sell(holdfast.SoldByCard, 1, 3)
 	sell(holdfast.SoldComplimentary, 4)
 
 	var sum view.Takings
@@ -74,4 +75,10 @@ func playCounter(s *script) {
 	})
 	s.expect("the takings", sum, fmt.Sprintf("[{ card eur 1 2 %[2]d 0 0 0} { cash eur 1 2 %[2]d 0 0 %[1]d} "+
 		"{ complimentary eur 1 1 0 0 0 0} { invoice eur 2 2 %[2]d 0 0 %[1]d} { transfer eur 0 0 0 %[1]d 0 0}]", price, 2*price))
+	s.send(holdfast.OK, &command.CorrectPayment{Order: card, Payment: 1, Method: holdfast.InCash})
+	s.send(holdfast.OK, &command.DecideGroup{Kind: holdfast.Network, Trait: holdfast.Trait{1}, Decision: holdfast.Banned})
+	s.step("connect the account", func(ctx context.Context) error {
+		_, err := conn.Of(s.Client).SubmitToShard(ctx, s.event.Shard, &command.SetAccount{Account: scriptAccount, Connected: true})
+		return err
+	})
 }

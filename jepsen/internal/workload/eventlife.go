@@ -24,7 +24,7 @@ var eventLife = Workload{
 		// The large picture makes a move need several parts.
 		small := func(s *script) { (&life{script: s}).play("life-small", 100) }
 		large := func(s *script) { (&life{script: s}).play("life-large", command.MovePartBytesMax) }
-		return startScripts(e, "event-life", e.Length/150, small, large, playCounter, playShow, playFestival, playTour,
+		return startScripts(e, "event-life", e.Length/150, small, large, playCounter, playShow, playShowRecord, playFestival, playTour,
 			playUpgrade), nil
 	},
 }

@@ -7,6 +7,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
 
 // playShow sells two dates of a show. They must share a code and a buyer's limit. One of two tickets is exchanged for the other
@@ -64,4 +66,47 @@ func playShow(s *script) {
 	s.complete(holdfast.EffectRefund, purchase{hold: p.hold, seats: p.seats[1:]})
 	s.expect("the tickets after the cancellation", append(statuses(0, p.hold), statuses(1, to)...),
 		"[valid exchanged event_cancelled]")
+}
+
+// playShowRecord saves a venue, creates two dates from one record, and changes the shared price. A date's own price must stay.
+func playShowRecord(s *script) {
+	spec := s.scriptSpec("tour", 4)
+	spec.TimeZone.Name = "UTC"
+	starts := func(day int) eventspec.LocalTime {
+		return eventspec.LocalTime{UnixMs: s.Began.AddDate(1, 0, day).Truncate(time.Minute).UnixMilli()}
+	}
+	spec.Details = eventspec.Details{Show: spec.Name, Venue: eventspec.Venue{Name: "Hall"}, Starts: starts(0)}
+	show := eventspec.Show{Spec: spec, Dates: []eventspec.Date{
+		{Name: spec.Name + "-first", Starts: starts(0), Prices: []eventspec.TierPrice{{Tier: "all", PriceMinor: 3 * price}}},
+		{Name: spec.Name + "-second", Starts: starts(1)},
+	}}
+	for _, cmd := range []command.Command{
+		&command.PutUser{User: holdfast.User{Organization: "tours", Mail: "owner@example.org", Role: holdfast.RoleOwner}},
+		&command.PutVenue{Organization: "tours", Slug: "hall", Venue: spec.Details.Venue, TimeZone: "UTC"},
+		&command.PutSeatingPlan{Organization: "tours", Slug: "hall", Plan: organization.NewSavedPlan("Seated", &spec)},
+		&command.AssignDates{Show: show},
+	} {
+		s.step(command.KindOfCommand(cmd).String(), func(ctx context.Context) error {
+			*cmd.Head() = command.Header{}
+			return conn.Of(s.Client).SubmitToDirectory(ctx, cmd)
+		})
+	}
+	put := &command.PutShow{Show: show}
+	var dates []holdfast.EventRef
+	for i := range show.Dates {
+		s.create(show.Event(&show.Dates[i]))
+		dates = append(dates, s.event)
+		put.Events = append(put.Events, command.DateEvent{Event: s.event.ID, ExpectedVersion: 1})
+	}
+	put.Show.Spec.Tiers = []eventspec.Tier{{Name: "all", PriceMinor: 2 * price}}
+	s.send(holdfast.OK, put)
+	for i, want := range []int{3 * price, 2 * price} {
+		s.retry("read the date", func(ctx context.Context) error {
+			e, err := s.Client.Event(ctx, dates[i])
+			if err == nil {
+				s.expect("the price of "+dates[i].Name, e.Spec.Tiers[0].PriceMinor, want)
+			}
+			return err
+		})
+	}
 }
