@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/jepsen/internal/cluster"
+	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 	"github.com/holdfast-db/holdfast/jepsen/internal/nemesis"
 	"github.com/holdfast-db/holdfast/jepsen/internal/workload"
 )
@@ -36,6 +37,7 @@ type runOptions struct {
 	intensity       float64
 	binary          string
 	failFast        bool
+	limitGaps       bool
 	format          string
 }
 
@@ -65,6 +67,9 @@ func runCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 	set.StringVar(&o.logStore, "log-store", "", "store of the members' Raft logs: wal (the default) or bolt")
 	set.Float64Var(&o.intensity, "intensity", 1, "rate of requests; 1 saturates two cores")
 	set.StringVar(&o.binary, "binary", "", "holdfast binary built with the tag jepsen; default: build it")
+	set.BoolVar(&o.limitGaps, "limit-gaps", false, fmt.Sprintf(
+		"on an idle machine: fail if a shard takes no writes for %v in a fault of one member or link, or for %v after any fault",
+		history.SingleFaultGapMax, history.RecoveryGapMax))
 	set.BoolVar(&o.failFast, "fail-fast", false, "stop after the first round with a violation")
 	set.StringVar(&o.format, "o", "text", "text or json")
 	rest, err := parseFlags(set, args, stderr)
@@ -163,6 +168,8 @@ type runResult struct {
 	// LongestAnyGapMs is the longest time in which a shard answered no command, under any fault or combination of
 	// faults.
 	LongestAnyGapMs int64 `json:"longest_write_gap_any_fault_ms"`
+	// LongestRecoveryGapMs is the longest such time after a fault has ended.
+	LongestRecoveryGapMs int64 `json:"longest_write_gap_after_healing_ms"`
 	// LongestStallMs is the longest time for which the operating system did not run this process. A measured outage
 	// that is no longer than this may be caused by a busy machine rather than by the cluster.
 	LongestStallMs  int64    `json:"longest_stall_ms"`
@@ -198,8 +205,8 @@ func (r *runResult) print(to io.Writer) error {
 	}
 	r.printCommands(to)
 	fmt.Fprintf(to,
-		"longest write gap: %d ms after a fault of one member, %d ms after any fault; the harness itself was stalled for up to %d ms\n",
-		r.LongestGapMs, r.LongestAnyGapMs, r.LongestStallMs)
+		"longest write gap: %d ms with a fault of one member or link, %d ms with any fault, %d ms after its end; the harness itself was stalled for up to %d ms\n",
+		r.LongestGapMs, r.LongestAnyGapMs, r.LongestRecoveryGapMs, r.LongestStallMs)
 	fmt.Fprintf(to, "%d violations, %d of them undecided checks\nrepeat with: %s\n",
 		r.Violations, r.UndecidedChecks, r.Command)
 	for _, f := range r.FirstViolations {

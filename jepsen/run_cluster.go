@@ -179,7 +179,9 @@ func (c *clusterRun) runRound(
 		tasks[i].faults = faults
 		tasks[i].job.Wait()
 	}
-	c.recordFaults(env, faults, length, schedule == c.firstSchedule)
+	if err := c.recordFaults(env, faults, length, schedule == c.firstSchedule); err != nil {
+		c.report(ctx, "", "write-gap", err.Error())
+	}
 	if err := c.cluster.HealLinks(); err != nil {
 		return length, false, err
 	}

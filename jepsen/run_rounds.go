@@ -192,8 +192,9 @@ func (r *runner) faultScale() float64 {
 	return max(0.15, float64(r.options.duration)/float64(need)/2)
 }
 
-// recordFaults records for each fault the longest time in which a shard answered no command.
-func (r *runner) recordFaults(env *workload.Env, faults []history.Fault, length time.Duration, first bool) {
+// recordFaults records for each fault the longest time in which a shard answered no command. With --limit-gaps, it
+// returns an error for the gaps that are too long.
+func (r *runner) recordFaults(env *workload.Env, faults []history.Fault, length time.Duration, first bool) (err error) {
 	answers := env.AnswerTimes.Answers()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -202,11 +203,14 @@ func (r *runner) recordFaults(env *workload.Env, faults []history.Fault, length 
 		f := &faults[i]
 		r.result.Faults++
 		r.result.FaultSeconds += (f.Healed - f.From).Seconds()
-		gap := time.Duration(0)
 		// There are no answer times if all workloads go through frontends, because those workloads record none.
-		for _, ofShard := range answers {
-			gap = max(gap, ofShard.LongestGap(min(f.From, length), min(f.Until, length)))
+		gaps := f.WriteGaps(answers, length)
+		gap := gaps.Overall
+		r.log.Info("write gap", "faults", f.Names, "lasted", f.Healed-f.From, "gap", gap, "after_healing", gaps.Recovery)
+		if r.options.limitGaps {
+			err = errors.Join(err, f.CheckGaps(gaps))
 		}
+		r.result.LongestRecoveryGapMs = max(r.result.LongestRecoveryGapMs, gaps.Recovery.Milliseconds())
 		r.result.LongestAnyGapMs = max(r.result.LongestAnyGapMs, gap.Milliseconds())
 		if f.Single {
 			r.result.LongestGapMs = max(r.result.LongestGapMs, gap.Milliseconds())
@@ -222,6 +226,7 @@ func (r *runner) recordFaults(env *workload.Env, faults []history.Fault, length 
 			}
 		}
 	}
+	return err
 }
 
 // finish adds the statistics of each fault to the result, and lists the faults that never ran.
@@ -250,6 +255,9 @@ func (r *runner) finish() {
 		r.options.disk,
 		r.result.Seed,
 	)
+	if r.options.limitGaps {
+		r.result.Command += " --limit-gaps"
+	}
 	if r.options.logStore != "" {
 		r.result.Command += " --log-store " + r.options.logStore
 	}

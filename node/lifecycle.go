@@ -112,6 +112,7 @@ func (n *Node) openTransport() (err error) {
 		AddressOf:        n.peerAddress,
 		ServeKeySync:     n.serveKeySync,
 		ServeColdFiles:   n.serveColdFiles,
+		ServeTunnel:      n.serveTunnel,
 		ReadIndex:        n.serveReadIndex,
 		OnPeerInfo:       n.learnPeer,
 	})

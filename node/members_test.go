@@ -120,8 +120,8 @@ func TestInvalidTransfersAreRefused(t *testing.T) {
 	})
 }
 
-// Leadership must not be transferred to a member that has just restarted. The Raft library backs off for up to ten
-// seconds before it replicates to that member again, so the transfer would block holds and sales until it timed out.
+// Leadership must not be transferred to a member that has just restarted. It has not caught up, so the
+// transfer would block holds and sales until it timed out.
 // Repeating the transfer could also leak goroutines (hashicorp/raft#696), which would make this test panic.
 func TestRestartedMemberIsNotAskedToLead(t *testing.T) {
 	inCluster(t, 3, node.Config{Timing: node.Timing{RebalanceInterval: time.Hour}}, func(t *testing.T, c *cluster) {

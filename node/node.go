@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -36,6 +37,7 @@ type Node struct {
 	catalog           *catalog.Catalog         // the list of events: see Catalog
 	shardList         atomic.Pointer[[]*shard] // all shards, indexed by id
 	directoryChanged  chan struct{}            // capacity 1: wakes watchDirectory
+	tunnels           chan net.Conn            // see Tunnels
 	snapshotSemaphore chan struct{}            // capacity 1: lets one shard at a time take a snapshot
 	openedAt          time.Duration            // Clock.Monotonic when Open was called
 	openDuration      time.Duration            // how long Open took
@@ -102,6 +104,7 @@ func New(cfg Config) (*Node, error) {
 		failed:            make(chan error, 1),
 		directoryChanged:  make(chan struct{}, 1),
 	}
+	n.tunnels = make(chan net.Conn)
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.addShards(cfg.Shards)
 	return n, nil

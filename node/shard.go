@@ -165,6 +165,7 @@ func (g *group) start() (err error) {
 		return err
 	}
 	g.raft = r
+	g.transport.SetRaft(r)
 	g.applier.raftStarted.Store(true)
 	ctx, cancel := context.WithCancel(context.Background())
 	g.cancel = cancel

@@ -93,7 +93,7 @@ func (g *group) canLead(peer transport.Peer) bool {
 
 // isFollowing reports whether a member has recently acknowledged an append from this leader. Even an idle leader sends
 // appends: see Timing.idleAppend. A member that is merely reachable may not be ready to lead: after it
-// restarts, the Raft library may wait up to ten seconds before replicating to it again.
+// restarts, it answers heartbeats before it has the log.
 func (g *group) isFollowing(id raft.ServerID) bool {
 	return time.Since(
 		g.transport.Acks.Of(id).LastAckAt) < g.timing.ElectionTimeout+g.timing.idleAppend()+2*g.timing.Commit

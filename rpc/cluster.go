@@ -45,7 +45,9 @@ func routesMessage(r node.Routes) *api.RoutesResponse {
 }
 
 func (s *clusterService) Status(context.Context, *api.StatusRequest) (*api.StatusResponse, error) {
-	return statusMessage(s.node.Status()), nil
+	status := statusMessage(s.node.Status())
+	status.Frontends = s.frontends.recent()
+	return status, nil
 }
 
 func statusMessage(status node.Status) *api.StatusResponse {

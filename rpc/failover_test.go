@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
@@ -88,4 +89,30 @@ func (s *served) silence(member int) {
 			s.Network.Cut(names[member], other)
 		}
 	}
+}
+
+// The Raft library backs off for up to 10 s from a follower that was away: see transport's backoff.go.
+func TestAFollowerThatReturnsCountsAtOnce(t *testing.T) {
+	inCluster(t, 3, 1, func(t *testing.T, s *served) {
+		c := s.client()
+		event := s.onSale(c, concert(10))
+		time.Sleep(15 * time.Second)
+		for i, away := range []time.Duration{23 * time.Second, 27 * time.Second} {
+			first := (s.leader(1) + 1) % 3
+			second := (first + 1) % 3
+			must(t, s.Stop(first))
+			time.Sleep(away)
+			must(t, s.Start(first))
+			time.Sleep(500 * time.Millisecond)
+			s.Kill(second)
+			began := time.Now()
+			_, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{byte(i + 1)},
+				Selections: wantSeats(holdfast.SeatIndex(i))})
+			if took := time.Since(began); err != nil || took > time.Second {
+				t.Errorf("after an absence of %v, a hold took %v: %v", away, took, err)
+			}
+			must(t, s.Start(second))
+			time.Sleep(15 * time.Second)
+		}
+	})
 }

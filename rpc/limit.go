@@ -127,16 +127,25 @@ func (s *Server) recoverPanic(name *string, err *error) {
 
 // limitConns returns a listener that closes new connections beyond the total limit or the limit per address.
 func limitConns(l net.Listener, total, perPeer int) net.Listener {
-	return &limitedListener{Listener: l, max: total, perPeer: perPeer, open: map[string]int{}}
+	return &limitedListener{l, newConnLimit(total, perPeer)}
 }
 
 type limitedListener struct {
 	net.Listener
+	*connLimit
+}
+
+// connLimit counts open connections. It is safe for concurrent use.
+type connLimit struct {
 	max, perPeer int
 
 	mu    sync.Mutex
 	total int
 	open  map[string]int // number of open connections per remote host
+}
+
+func newConnLimit(total, perPeer int) *connLimit {
+	return &connLimit{max: total, perPeer: perPeer, open: map[string]int{}}
 }
 
 func (l *limitedListener) Accept() (net.Conn, error) {
@@ -145,23 +154,23 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		if peer := peerOf(conn); l.tryAdd(peer) {
+		if peer := hostOf(conn.RemoteAddr()); l.tryAdd(peer) {
 			return &limitedConn{Conn: conn, onClose: sync.OnceFunc(func() { l.remove(peer) })}, nil
 		}
 		_ = conn.Close() // over the limit: reject the connection
 	}
 }
 
-// peerOf returns the address of a connection's other side, without the port.
-func peerOf(conn net.Conn) string {
-	host, _, err := net.SplitHostPort(conn.RemoteAddr().String())
+// hostOf returns an address without its port.
+func hostOf(address net.Addr) string {
+	host, _, err := net.SplitHostPort(address.String())
 	if err != nil {
-		return conn.RemoteAddr().String() // the in-memory connections of tests have no port
+		return address.String() // the in-memory connections of tests have no port
 	}
 	return host
 }
 
-func (l *limitedListener) tryAdd(peer string) bool {
+func (l *connLimit) tryAdd(peer string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.total >= l.max || l.open[peer] >= l.perPeer {
@@ -172,7 +181,7 @@ func (l *limitedListener) tryAdd(peer string) bool {
 	return true
 }
 
-func (l *limitedListener) remove(peer string) {
+func (l *connLimit) remove(peer string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.total--

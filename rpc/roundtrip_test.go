@@ -71,7 +71,17 @@ var notSet = []exempt{
 	field(func(v *api.PersonHoldsResponse) any { return &v.Next }, "only after thousands of keys"),
 	field(func(v *person.MemberErasure) any { return &v.Err }, "no member is away"),
 	field(func(v *admin.PersonsSummary) any { return &v.Err }, "no member is away"),
+	field(func(v *api.TunnelChunk) any { return &v.Member }, partitioned),
+	field(func(v *api.TunnelChunk) any { return &v.Data }, partitioned),
+	field(func(v *api.Reachability) any { return &v.Frontend }, partitioned),
+	field(func(v *api.Reachability) any { return &v.CutOff }, partitioned),
+	field(func(v *api.Reachability) any { return &v.Leaderless }, partitioned),
+	field(func(v *api.Reachability) any { return &v.AgeMs }, partitioned),
+	field(func(v *api.ReportReachabilityResponse) any { return &v.Frontends }, partitioned),
+	field(func(v *api.StatusResponse) any { return &v.Frontends }, partitioned),
 }
+
+const partitioned = "only in a partition: see tunnel_test.go"
 
 const concurrent = "only for concurrent reads: see TestConcurrentReadsGetTheirOwnAnswers"
 

@@ -37,18 +37,21 @@ type Config struct {
 
 // Server serves one node to clients.
 type Server struct {
-	node     *node.Node
-	identity *identity.Identity // nil if the server runs without TLS
-	listener net.Listener
-	log      *slog.Logger
-	grpc     *grpc.Server
-	tracer   *tracing.Tracer // nil if tracing is off
-	calls    *prometheus.CounterVec
-	meters   meters
+	node      *node.Node
+	identity  *identity.Identity // nil if the server runs without TLS
+	listener  net.Listener
+	log       *slog.Logger
+	grpc      *grpc.Server
+	tracer    *tracing.Tracer // nil if tracing is off
+	calls     *prometheus.CounterVec
+	meters    meters
+	tunnels   *connLimit // those that this node carries
+	frontends frontendReports
 
 	closing context.Context // cancelled when Close starts
 	cancel  context.CancelFunc
 	once    sync.Once
+	running sync.WaitGroup // the goroutines that gRPC does not wait for
 }
 
 // drainTimeout is how long Close waits for unanswered batches.
@@ -76,6 +79,7 @@ func New(cfg Config) (*Server, error) {
 		identity: cfg.Identity,
 		listener: limitConns(cfg.Listener, conns, conns/connsPerPeerDivisor),
 		tracer:   cfg.Tracer,
+		tunnels:  newConnLimit(tunnelsMax, tunnelsMax/connsPerPeerDivisor),
 		calls: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "holdfast_rpc_calls_total",
 			Help: "gRPC calls that have ended, reads by name (Reads/order), also those in a Reads/GetMany. A stream counts once.",
@@ -109,6 +113,11 @@ func (s *Server) countCall(name *string, err *error) {
 
 // Serve accepts clients until Close, and then returns nil.
 func (s *Server) Serve() error {
+	ctx, stop := context.WithCancel(s.closing)
+	var tunnels sync.WaitGroup
+	defer tunnels.Wait()
+	defer stop()
+	tunnels.Go(func() { _ = s.grpc.Serve(tunnelListener{s.node.Tunnels(), ctx.Done()}) }) // it fails only when ctx ends
 	err := s.grpc.Serve(s.listener)
 	if errors.Is(err, grpc.ErrServerStopped) || s.closing.Err() != nil {
 		return nil
@@ -129,6 +138,7 @@ func (s *Server) Close() error {
 		timer := time.AfterFunc(drainTimeout, s.grpc.Stop)
 		defer timer.Stop()
 		s.grpc.GracefulStop()
+		s.running.Wait()
 	})
 	return nil
 }

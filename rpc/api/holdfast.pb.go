@@ -80,6 +80,171 @@ func (Consistency) EnumDescriptor() ([]byte, []int) {
 	return file_holdfast_proto_rawDescGZIP(), []int{0}
 }
 
+type TunnelChunk struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Member        string                 `protobuf:"bytes,1,opt,name=member,proto3" json:"member,omitempty"` // id of the other member; the client's first message has only this
+	Data          []byte                 `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TunnelChunk) Reset() {
+	*x = TunnelChunk{}
+	mi := &file_holdfast_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TunnelChunk) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TunnelChunk) ProtoMessage() {}
+
+func (x *TunnelChunk) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TunnelChunk.ProtoReflect.Descriptor instead.
+func (*TunnelChunk) Descriptor() ([]byte, []int) {
+	return file_holdfast_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *TunnelChunk) GetMember() string {
+	if x != nil {
+		return x.Member
+	}
+	return ""
+}
+
+func (x *TunnelChunk) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+// Reachability is a frontend's view of the cluster.
+type Reachability struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Frontend      string                 `protobuf:"bytes,1,opt,name=frontend,proto3" json:"frontend,omitempty"`             // its name
+	CutOff        []string               `protobuf:"bytes,2,rep,name=cut_off,json=cutOff,proto3" json:"cut_off,omitempty"`   // ids of the members that it does not reach directly
+	Leaderless    []uint32               `protobuf:"varint,3,rep,packed,name=leaderless,proto3" json:"leaderless,omitempty"` // shards with events whose leader it does not reach, even through a tunnel
+	AgeMs         int64                  `protobuf:"varint,4,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`     // in answers: the time since the member got the report
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Reachability) Reset() {
+	*x = Reachability{}
+	mi := &file_holdfast_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Reachability) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Reachability) ProtoMessage() {}
+
+func (x *Reachability) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Reachability.ProtoReflect.Descriptor instead.
+func (*Reachability) Descriptor() ([]byte, []int) {
+	return file_holdfast_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Reachability) GetFrontend() string {
+	if x != nil {
+		return x.Frontend
+	}
+	return ""
+}
+
+func (x *Reachability) GetCutOff() []string {
+	if x != nil {
+		return x.CutOff
+	}
+	return nil
+}
+
+func (x *Reachability) GetLeaderless() []uint32 {
+	if x != nil {
+		return x.Leaderless
+	}
+	return nil
+}
+
+func (x *Reachability) GetAgeMs() int64 {
+	if x != nil {
+		return x.AgeMs
+	}
+	return 0
+}
+
+type ReportReachabilityResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Frontends     []*Reachability        `protobuf:"bytes,1,rep,name=frontends,proto3" json:"frontends,omitempty"` // empty if the caller reaches all leaders
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportReachabilityResponse) Reset() {
+	*x = ReportReachabilityResponse{}
+	mi := &file_holdfast_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportReachabilityResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportReachabilityResponse) ProtoMessage() {}
+
+func (x *ReportReachabilityResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportReachabilityResponse.ProtoReflect.Descriptor instead.
+func (*ReportReachabilityResponse) Descriptor() ([]byte, []int) {
+	return file_holdfast_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ReportReachabilityResponse) GetFrontends() []*Reachability {
+	if x != nil {
+		return x.Frontends
+	}
+	return nil
+}
+
 type Batch struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Number    uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"` // chosen by the client, repeated in the result
@@ -96,7 +261,7 @@ type Batch struct {
 
 func (x *Batch) Reset() {
 	*x = Batch{}
-	mi := &file_holdfast_proto_msgTypes[0]
+	mi := &file_holdfast_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -108,7 +273,7 @@ func (x *Batch) String() string {
 func (*Batch) ProtoMessage() {}
 
 func (x *Batch) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[0]
+	mi := &file_holdfast_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -121,7 +286,7 @@ func (x *Batch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Batch.ProtoReflect.Descriptor instead.
 func (*Batch) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{0}
+	return file_holdfast_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Batch) GetNumber() uint64 {
@@ -182,7 +347,7 @@ type BatchResult struct {
 
 func (x *BatchResult) Reset() {
 	*x = BatchResult{}
-	mi := &file_holdfast_proto_msgTypes[1]
+	mi := &file_holdfast_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -194,7 +359,7 @@ func (x *BatchResult) String() string {
 func (*BatchResult) ProtoMessage() {}
 
 func (x *BatchResult) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[1]
+	mi := &file_holdfast_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -207,7 +372,7 @@ func (x *BatchResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchResult.ProtoReflect.Descriptor instead.
 func (*BatchResult) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{1}
+	return file_holdfast_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *BatchResult) GetNumber() uint64 {
@@ -281,7 +446,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_holdfast_proto_msgTypes[2]
+	mi := &file_holdfast_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -293,7 +458,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[2]
+	mi := &file_holdfast_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -306,7 +471,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{2}
+	return file_holdfast_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Failure) GetKind() uint32 {
@@ -366,7 +531,7 @@ type LogPosition struct {
 
 func (x *LogPosition) Reset() {
 	*x = LogPosition{}
-	mi := &file_holdfast_proto_msgTypes[3]
+	mi := &file_holdfast_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -378,7 +543,7 @@ func (x *LogPosition) String() string {
 func (*LogPosition) ProtoMessage() {}
 
 func (x *LogPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[3]
+	mi := &file_holdfast_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -391,7 +556,7 @@ func (x *LogPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPosition.ProtoReflect.Descriptor instead.
 func (*LogPosition) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{3}
+	return file_holdfast_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *LogPosition) GetShard() uint32 {
@@ -442,7 +607,7 @@ type ReadRequest struct {
 
 func (x *ReadRequest) Reset() {
 	*x = ReadRequest{}
-	mi := &file_holdfast_proto_msgTypes[4]
+	mi := &file_holdfast_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -454,7 +619,7 @@ func (x *ReadRequest) String() string {
 func (*ReadRequest) ProtoMessage() {}
 
 func (x *ReadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[4]
+	mi := &file_holdfast_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -467,7 +632,7 @@ func (x *ReadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRequest.ProtoReflect.Descriptor instead.
 func (*ReadRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{4}
+	return file_holdfast_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ReadRequest) GetRead() string {
@@ -516,7 +681,7 @@ type ReadAnswer struct {
 
 func (x *ReadAnswer) Reset() {
 	*x = ReadAnswer{}
-	mi := &file_holdfast_proto_msgTypes[5]
+	mi := &file_holdfast_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -528,7 +693,7 @@ func (x *ReadAnswer) String() string {
 func (*ReadAnswer) ProtoMessage() {}
 
 func (x *ReadAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[5]
+	mi := &file_holdfast_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -541,7 +706,7 @@ func (x *ReadAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadAnswer.ProtoReflect.Descriptor instead.
 func (*ReadAnswer) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{5}
+	return file_holdfast_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ReadAnswer) GetLogPosition() *LogPosition {
@@ -574,7 +739,7 @@ type ReadRequests struct {
 
 func (x *ReadRequests) Reset() {
 	*x = ReadRequests{}
-	mi := &file_holdfast_proto_msgTypes[6]
+	mi := &file_holdfast_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -586,7 +751,7 @@ func (x *ReadRequests) String() string {
 func (*ReadRequests) ProtoMessage() {}
 
 func (x *ReadRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[6]
+	mi := &file_holdfast_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -599,7 +764,7 @@ func (x *ReadRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRequests.ProtoReflect.Descriptor instead.
 func (*ReadRequests) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{6}
+	return file_holdfast_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ReadRequests) GetReads() []*ReadRequest {
@@ -618,7 +783,7 @@ type ReadAnswers struct {
 
 func (x *ReadAnswers) Reset() {
 	*x = ReadAnswers{}
-	mi := &file_holdfast_proto_msgTypes[7]
+	mi := &file_holdfast_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -630,7 +795,7 @@ func (x *ReadAnswers) String() string {
 func (*ReadAnswers) ProtoMessage() {}
 
 func (x *ReadAnswers) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[7]
+	mi := &file_holdfast_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -643,7 +808,7 @@ func (x *ReadAnswers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadAnswers.ProtoReflect.Descriptor instead.
 func (*ReadAnswers) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{7}
+	return file_holdfast_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ReadAnswers) GetAnswers() []*ReadAnswer {
@@ -661,7 +826,7 @@ type RoutesRequest struct {
 
 func (x *RoutesRequest) Reset() {
 	*x = RoutesRequest{}
-	mi := &file_holdfast_proto_msgTypes[8]
+	mi := &file_holdfast_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -673,7 +838,7 @@ func (x *RoutesRequest) String() string {
 func (*RoutesRequest) ProtoMessage() {}
 
 func (x *RoutesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[8]
+	mi := &file_holdfast_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -686,7 +851,7 @@ func (x *RoutesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoutesRequest.ProtoReflect.Descriptor instead.
 func (*RoutesRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{8}
+	return file_holdfast_proto_rawDescGZIP(), []int{11}
 }
 
 type RoutesResponse struct {
@@ -702,7 +867,7 @@ type RoutesResponse struct {
 
 func (x *RoutesResponse) Reset() {
 	*x = RoutesResponse{}
-	mi := &file_holdfast_proto_msgTypes[9]
+	mi := &file_holdfast_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -714,7 +879,7 @@ func (x *RoutesResponse) String() string {
 func (*RoutesResponse) ProtoMessage() {}
 
 func (x *RoutesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[9]
+	mi := &file_holdfast_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -727,7 +892,7 @@ func (x *RoutesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoutesResponse.ProtoReflect.Descriptor instead.
 func (*RoutesResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{9}
+	return file_holdfast_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RoutesResponse) GetRestoreEpoch() uint32 {
@@ -782,7 +947,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_holdfast_proto_msgTypes[10]
+	mi := &file_holdfast_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -794,7 +959,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[10]
+	mi := &file_holdfast_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -807,7 +972,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{10}
+	return file_holdfast_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Member) GetId() string {
@@ -886,7 +1051,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_holdfast_proto_msgTypes[11]
+	mi := &file_holdfast_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -898,7 +1063,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[11]
+	mi := &file_holdfast_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -911,7 +1076,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{11}
+	return file_holdfast_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Route) GetShard() uint32 {
@@ -957,7 +1122,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_holdfast_proto_msgTypes[12]
+	mi := &file_holdfast_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -969,7 +1134,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[12]
+	mi := &file_holdfast_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -982,7 +1147,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{12}
+	return file_holdfast_proto_rawDescGZIP(), []int{15}
 }
 
 type StatusResponse struct {
@@ -1005,13 +1170,14 @@ type StatusResponse struct {
 	ClusterVersionMax uint32                 `protobuf:"varint,71,opt,name=cluster_version_max,json=clusterVersionMax,proto3" json:"cluster_version_max,omitempty"` // the newest that this member knows; 0 means 2
 	AdminAddress      string                 `protobuf:"bytes,72,opt,name=admin_address,json=adminAddress,proto3" json:"admin_address,omitempty"`                   // of the port for monitoring; empty: none
 	Standalone        bool                   `protobuf:"varint,73,opt,name=standalone,proto3" json:"standalone,omitempty"`                                          // the member was told to form a cluster by itself
+	Frontends         []*Reachability        `protobuf:"bytes,74,rep,name=frontends,proto3" json:"frontends,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_holdfast_proto_msgTypes[13]
+	mi := &file_holdfast_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1023,7 +1189,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[13]
+	mi := &file_holdfast_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1036,7 +1202,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{13}
+	return file_holdfast_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -1165,6 +1331,13 @@ func (x *StatusResponse) GetStandalone() bool {
 	return false
 }
 
+func (x *StatusResponse) GetFrontends() []*Reachability {
+	if x != nil {
+		return x.Frontends
+	}
+	return nil
+}
+
 type ShardStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Shard uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
@@ -1200,7 +1373,7 @@ type ShardStatus struct {
 
 func (x *ShardStatus) Reset() {
 	*x = ShardStatus{}
-	mi := &file_holdfast_proto_msgTypes[14]
+	mi := &file_holdfast_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1212,7 +1385,7 @@ func (x *ShardStatus) String() string {
 func (*ShardStatus) ProtoMessage() {}
 
 func (x *ShardStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[14]
+	mi := &file_holdfast_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1225,7 +1398,7 @@ func (x *ShardStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardStatus.ProtoReflect.Descriptor instead.
 func (*ShardStatus) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{14}
+	return file_holdfast_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ShardStatus) GetShard() uint32 {
@@ -1413,7 +1586,7 @@ type DigestRequest struct {
 
 func (x *DigestRequest) Reset() {
 	*x = DigestRequest{}
-	mi := &file_holdfast_proto_msgTypes[15]
+	mi := &file_holdfast_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1425,7 +1598,7 @@ func (x *DigestRequest) String() string {
 func (*DigestRequest) ProtoMessage() {}
 
 func (x *DigestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[15]
+	mi := &file_holdfast_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1438,7 +1611,7 @@ func (x *DigestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestRequest.ProtoReflect.Descriptor instead.
 func (*DigestRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{15}
+	return file_holdfast_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DigestRequest) GetShard() uint32 {
@@ -1465,7 +1638,7 @@ type DigestResponse struct {
 
 func (x *DigestResponse) Reset() {
 	*x = DigestResponse{}
-	mi := &file_holdfast_proto_msgTypes[16]
+	mi := &file_holdfast_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1477,7 +1650,7 @@ func (x *DigestResponse) String() string {
 func (*DigestResponse) ProtoMessage() {}
 
 func (x *DigestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[16]
+	mi := &file_holdfast_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1490,7 +1663,7 @@ func (x *DigestResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestResponse.ProtoReflect.Descriptor instead.
 func (*DigestResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{16}
+	return file_holdfast_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DigestResponse) GetIndex() uint64 {
@@ -1518,7 +1691,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_holdfast_proto_msgTypes[17]
+	mi := &file_holdfast_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1530,7 +1703,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[17]
+	mi := &file_holdfast_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1543,7 +1716,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{17}
+	return file_holdfast_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *BackupRequest) GetShard() uint32 {
@@ -1576,7 +1749,7 @@ type BackupPart struct {
 
 func (x *BackupPart) Reset() {
 	*x = BackupPart{}
-	mi := &file_holdfast_proto_msgTypes[18]
+	mi := &file_holdfast_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1588,7 +1761,7 @@ func (x *BackupPart) String() string {
 func (*BackupPart) ProtoMessage() {}
 
 func (x *BackupPart) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[18]
+	mi := &file_holdfast_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1601,7 +1774,7 @@ func (x *BackupPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPart.ProtoReflect.Descriptor instead.
 func (*BackupPart) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{18}
+	return file_holdfast_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *BackupPart) GetData() []byte {
@@ -1622,7 +1795,7 @@ type CopyLogRequest struct {
 
 func (x *CopyLogRequest) Reset() {
 	*x = CopyLogRequest{}
-	mi := &file_holdfast_proto_msgTypes[19]
+	mi := &file_holdfast_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1634,7 +1807,7 @@ func (x *CopyLogRequest) String() string {
 func (*CopyLogRequest) ProtoMessage() {}
 
 func (x *CopyLogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[19]
+	mi := &file_holdfast_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1647,7 +1820,7 @@ func (x *CopyLogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyLogRequest.ProtoReflect.Descriptor instead.
 func (*CopyLogRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{19}
+	return file_holdfast_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CopyLogRequest) GetShard() uint32 {
@@ -1683,7 +1856,7 @@ type CopiedLog struct {
 
 func (x *CopiedLog) Reset() {
 	*x = CopiedLog{}
-	mi := &file_holdfast_proto_msgTypes[20]
+	mi := &file_holdfast_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1695,7 +1868,7 @@ func (x *CopiedLog) String() string {
 func (*CopiedLog) ProtoMessage() {}
 
 func (x *CopiedLog) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[20]
+	mi := &file_holdfast_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1708,7 +1881,7 @@ func (x *CopiedLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedLog.ProtoReflect.Descriptor instead.
 func (*CopiedLog) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{20}
+	return file_holdfast_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CopiedLog) GetIndex() uint64 {
@@ -1742,7 +1915,7 @@ type NoteBackupRequest struct {
 
 func (x *NoteBackupRequest) Reset() {
 	*x = NoteBackupRequest{}
-	mi := &file_holdfast_proto_msgTypes[21]
+	mi := &file_holdfast_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1754,7 +1927,7 @@ func (x *NoteBackupRequest) String() string {
 func (*NoteBackupRequest) ProtoMessage() {}
 
 func (x *NoteBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[21]
+	mi := &file_holdfast_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1767,7 +1940,7 @@ func (x *NoteBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteBackupRequest.ProtoReflect.Descriptor instead.
 func (*NoteBackupRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{21}
+	return file_holdfast_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *NoteBackupRequest) GetBackupMs() int64 {
@@ -1792,7 +1965,7 @@ type NoteBackupResponse struct {
 
 func (x *NoteBackupResponse) Reset() {
 	*x = NoteBackupResponse{}
-	mi := &file_holdfast_proto_msgTypes[22]
+	mi := &file_holdfast_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1804,7 +1977,7 @@ func (x *NoteBackupResponse) String() string {
 func (*NoteBackupResponse) ProtoMessage() {}
 
 func (x *NoteBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[22]
+	mi := &file_holdfast_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1817,7 +1990,7 @@ func (x *NoteBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteBackupResponse.ProtoReflect.Descriptor instead.
 func (*NoteBackupResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{22}
+	return file_holdfast_proto_rawDescGZIP(), []int{25}
 }
 
 type ChangeMemberRequest struct {
@@ -1831,7 +2004,7 @@ type ChangeMemberRequest struct {
 
 func (x *ChangeMemberRequest) Reset() {
 	*x = ChangeMemberRequest{}
-	mi := &file_holdfast_proto_msgTypes[23]
+	mi := &file_holdfast_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1843,7 +2016,7 @@ func (x *ChangeMemberRequest) String() string {
 func (*ChangeMemberRequest) ProtoMessage() {}
 
 func (x *ChangeMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[23]
+	mi := &file_holdfast_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1856,7 +2029,7 @@ func (x *ChangeMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMemberRequest.ProtoReflect.Descriptor instead.
 func (*ChangeMemberRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{23}
+	return file_holdfast_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ChangeMemberRequest) GetShard() uint32 {
@@ -1888,7 +2061,7 @@ type ChangeMemberResponse struct {
 
 func (x *ChangeMemberResponse) Reset() {
 	*x = ChangeMemberResponse{}
-	mi := &file_holdfast_proto_msgTypes[24]
+	mi := &file_holdfast_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1900,7 +2073,7 @@ func (x *ChangeMemberResponse) String() string {
 func (*ChangeMemberResponse) ProtoMessage() {}
 
 func (x *ChangeMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[24]
+	mi := &file_holdfast_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1913,7 +2086,7 @@ func (x *ChangeMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMemberResponse.ProtoReflect.Descriptor instead.
 func (*ChangeMemberResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{24}
+	return file_holdfast_proto_rawDescGZIP(), []int{27}
 }
 
 type DrainRequest struct {
@@ -1925,7 +2098,7 @@ type DrainRequest struct {
 
 func (x *DrainRequest) Reset() {
 	*x = DrainRequest{}
-	mi := &file_holdfast_proto_msgTypes[25]
+	mi := &file_holdfast_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1937,7 +2110,7 @@ func (x *DrainRequest) String() string {
 func (*DrainRequest) ProtoMessage() {}
 
 func (x *DrainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[25]
+	mi := &file_holdfast_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1950,7 +2123,7 @@ func (x *DrainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainRequest.ProtoReflect.Descriptor instead.
 func (*DrainRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{25}
+	return file_holdfast_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DrainRequest) GetEnd() bool {
@@ -1968,7 +2141,7 @@ type DrainResponse struct {
 
 func (x *DrainResponse) Reset() {
 	*x = DrainResponse{}
-	mi := &file_holdfast_proto_msgTypes[26]
+	mi := &file_holdfast_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1980,7 +2153,7 @@ func (x *DrainResponse) String() string {
 func (*DrainResponse) ProtoMessage() {}
 
 func (x *DrainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[26]
+	mi := &file_holdfast_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1993,7 +2166,7 @@ func (x *DrainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainResponse.ProtoReflect.Descriptor instead.
 func (*DrainResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{26}
+	return file_holdfast_proto_rawDescGZIP(), []int{29}
 }
 
 type FinalizeUpgradeRequest struct {
@@ -2004,7 +2177,7 @@ type FinalizeUpgradeRequest struct {
 
 func (x *FinalizeUpgradeRequest) Reset() {
 	*x = FinalizeUpgradeRequest{}
-	mi := &file_holdfast_proto_msgTypes[27]
+	mi := &file_holdfast_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2016,7 +2189,7 @@ func (x *FinalizeUpgradeRequest) String() string {
 func (*FinalizeUpgradeRequest) ProtoMessage() {}
 
 func (x *FinalizeUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[27]
+	mi := &file_holdfast_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2029,7 +2202,7 @@ func (x *FinalizeUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinalizeUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{27}
+	return file_holdfast_proto_rawDescGZIP(), []int{30}
 }
 
 type FinalizeUpgradeResponse struct {
@@ -2040,7 +2213,7 @@ type FinalizeUpgradeResponse struct {
 
 func (x *FinalizeUpgradeResponse) Reset() {
 	*x = FinalizeUpgradeResponse{}
-	mi := &file_holdfast_proto_msgTypes[28]
+	mi := &file_holdfast_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2052,7 +2225,7 @@ func (x *FinalizeUpgradeResponse) String() string {
 func (*FinalizeUpgradeResponse) ProtoMessage() {}
 
 func (x *FinalizeUpgradeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[28]
+	mi := &file_holdfast_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2065,7 +2238,7 @@ func (x *FinalizeUpgradeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeUpgradeResponse.ProtoReflect.Descriptor instead.
 func (*FinalizeUpgradeResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{28}
+	return file_holdfast_proto_rawDescGZIP(), []int{31}
 }
 
 type LeaveRequest struct {
@@ -2076,7 +2249,7 @@ type LeaveRequest struct {
 
 func (x *LeaveRequest) Reset() {
 	*x = LeaveRequest{}
-	mi := &file_holdfast_proto_msgTypes[29]
+	mi := &file_holdfast_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2088,7 +2261,7 @@ func (x *LeaveRequest) String() string {
 func (*LeaveRequest) ProtoMessage() {}
 
 func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[29]
+	mi := &file_holdfast_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2101,7 +2274,7 @@ func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveRequest.ProtoReflect.Descriptor instead.
 func (*LeaveRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{29}
+	return file_holdfast_proto_rawDescGZIP(), []int{32}
 }
 
 type LeaveResponse struct {
@@ -2112,7 +2285,7 @@ type LeaveResponse struct {
 
 func (x *LeaveResponse) Reset() {
 	*x = LeaveResponse{}
-	mi := &file_holdfast_proto_msgTypes[30]
+	mi := &file_holdfast_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2124,7 +2297,7 @@ func (x *LeaveResponse) String() string {
 func (*LeaveResponse) ProtoMessage() {}
 
 func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[30]
+	mi := &file_holdfast_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2137,7 +2310,7 @@ func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveResponse.ProtoReflect.Descriptor instead.
 func (*LeaveResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{30}
+	return file_holdfast_proto_rawDescGZIP(), []int{33}
 }
 
 type TransferRequest struct {
@@ -2150,7 +2323,7 @@ type TransferRequest struct {
 
 func (x *TransferRequest) Reset() {
 	*x = TransferRequest{}
-	mi := &file_holdfast_proto_msgTypes[31]
+	mi := &file_holdfast_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2162,7 +2335,7 @@ func (x *TransferRequest) String() string {
 func (*TransferRequest) ProtoMessage() {}
 
 func (x *TransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[31]
+	mi := &file_holdfast_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2175,7 +2348,7 @@ func (x *TransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferRequest.ProtoReflect.Descriptor instead.
 func (*TransferRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{31}
+	return file_holdfast_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *TransferRequest) GetShard() uint32 {
@@ -2200,7 +2373,7 @@ type TransferResponse struct {
 
 func (x *TransferResponse) Reset() {
 	*x = TransferResponse{}
-	mi := &file_holdfast_proto_msgTypes[32]
+	mi := &file_holdfast_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2212,7 +2385,7 @@ func (x *TransferResponse) String() string {
 func (*TransferResponse) ProtoMessage() {}
 
 func (x *TransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[32]
+	mi := &file_holdfast_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2225,14 +2398,26 @@ func (x *TransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferResponse.ProtoReflect.Descriptor instead.
 func (*TransferResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{32}
+	return file_holdfast_proto_rawDescGZIP(), []int{35}
 }
 
 var File_holdfast_proto protoreflect.FileDescriptor
 
 const file_holdfast_proto_rawDesc = "" +
 	"\n" +
-	"\x0eholdfast.proto\x12\vholdfast.v1\"\xa5\x01\n" +
+	"\x0eholdfast.proto\x12\vholdfast.v1\"9\n" +
+	"\vTunnelChunk\x12\x16\n" +
+	"\x06member\x18\x01 \x01(\tR\x06member\x12\x12\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data\"z\n" +
+	"\fReachability\x12\x1a\n" +
+	"\bfrontend\x18\x01 \x01(\tR\bfrontend\x12\x17\n" +
+	"\acut_off\x18\x02 \x03(\tR\x06cutOff\x12\x1e\n" +
+	"\n" +
+	"leaderless\x18\x03 \x03(\rR\n" +
+	"leaderless\x12\x15\n" +
+	"\x06age_ms\x18\x04 \x01(\x03R\x05ageMs\"U\n" +
+	"\x1aReportReachabilityResponse\x127\n" +
+	"\tfrontends\x18\x01 \x03(\v2\x19.holdfast.v1.ReachabilityR\tfrontends\"\xa5\x01\n" +
 	"\x05Batch\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05shard\x18\x02 \x01(\rR\x05shard\x12\x1a\n" +
@@ -2302,7 +2487,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x0eleader_address\x18\x03 \x01(\tR\rleaderAddress\x12\x12\n" +
 	"\x04term\x18\x04 \x01(\x04R\x04term\x12\x19\n" +
 	"\bclock_us\x18\x05 \x01(\x04R\aclockUs\"\x0f\n" +
-	"\rStatusRequest\"\xd3\x04\n" +
+	"\rStatusRequest\"\x8c\x05\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
@@ -2324,7 +2509,8 @@ const file_holdfast_proto_rawDesc = "" +
 	"\radmin_address\x18H \x01(\tR\fadminAddress\x12\x1e\n" +
 	"\n" +
 	"standalone\x18I \x01(\bR\n" +
-	"standalone\"\xf0\x05\n" +
+	"standalone\x127\n" +
+	"\tfrontends\x18J \x03(\v2\x19.holdfast.v1.ReachabilityR\tfrontends\"\xf0\x05\n" +
 	"\vShardStatus\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x16\n" +
@@ -2405,7 +2591,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x05Reads\x128\n" +
 	"\x03Get\x12\x18.holdfast.v1.ReadRequest\x1a\x17.holdfast.v1.ReadAnswer\x12>\n" +
 	"\aGetMany\x12\x19.holdfast.v1.ReadRequests\x1a\x18.holdfast.v1.ReadAnswers\x12=\n" +
-	"\x06Stream\x12\x18.holdfast.v1.ReadRequest\x1a\x17.holdfast.v1.ReadAnswer0\x012\xa0\x06\n" +
+	"\x06Stream\x12\x18.holdfast.v1.ReadRequest\x1a\x17.holdfast.v1.ReadAnswer0\x012\xbc\a\n" +
 	"\aCluster\x12A\n" +
 	"\x06Routes\x12\x1a.holdfast.v1.RoutesRequest\x1a\x1b.holdfast.v1.RoutesResponse\x12A\n" +
 	"\x06Status\x12\x1a.holdfast.v1.StatusRequest\x1a\x1b.holdfast.v1.StatusResponse\x12A\n" +
@@ -2418,7 +2604,9 @@ const file_holdfast_proto_rawDesc = "" +
 	"\aCopyLog\x12\x1b.holdfast.v1.CopyLogRequest\x1a\x16.holdfast.v1.CopiedLog0\x01\x12M\n" +
 	"\n" +
 	"NoteBackup\x12\x1e.holdfast.v1.NoteBackupRequest\x1a\x1f.holdfast.v1.NoteBackupResponse\x12G\n" +
-	"\bTransfer\x12\x1c.holdfast.v1.TransferRequest\x1a\x1d.holdfast.v1.TransferResponseB)Z'github.com/holdfast-db/holdfast/rpc/apib\x06proto3"
+	"\bTransfer\x12\x1c.holdfast.v1.TransferRequest\x1a\x1d.holdfast.v1.TransferResponse\x12@\n" +
+	"\x06Tunnel\x12\x18.holdfast.v1.TunnelChunk\x1a\x18.holdfast.v1.TunnelChunk(\x010\x01\x12X\n" +
+	"\x12ReportReachability\x12\x19.holdfast.v1.Reachability\x1a'.holdfast.v1.ReportReachabilityResponseB)Z'github.com/holdfast-db/holdfast/rpc/apib\x06proto3"
 
 var (
 	file_holdfast_proto_rawDescOnce sync.Once
@@ -2433,91 +2621,100 @@ func file_holdfast_proto_rawDescGZIP() []byte {
 }
 
 var file_holdfast_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_holdfast_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
+var file_holdfast_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
 var file_holdfast_proto_goTypes = []any{
-	(Consistency)(0),                // 0: holdfast.v1.Consistency
-	(*Batch)(nil),                   // 1: holdfast.v1.Batch
-	(*BatchResult)(nil),             // 2: holdfast.v1.BatchResult
-	(*Failure)(nil),                 // 3: holdfast.v1.Failure
-	(*LogPosition)(nil),             // 4: holdfast.v1.LogPosition
-	(*ReadRequest)(nil),             // 5: holdfast.v1.ReadRequest
-	(*ReadAnswer)(nil),              // 6: holdfast.v1.ReadAnswer
-	(*ReadRequests)(nil),            // 7: holdfast.v1.ReadRequests
-	(*ReadAnswers)(nil),             // 8: holdfast.v1.ReadAnswers
-	(*RoutesRequest)(nil),           // 9: holdfast.v1.RoutesRequest
-	(*RoutesResponse)(nil),          // 10: holdfast.v1.RoutesResponse
-	(*Member)(nil),                  // 11: holdfast.v1.Member
-	(*Route)(nil),                   // 12: holdfast.v1.Route
-	(*StatusRequest)(nil),           // 13: holdfast.v1.StatusRequest
-	(*StatusResponse)(nil),          // 14: holdfast.v1.StatusResponse
-	(*ShardStatus)(nil),             // 15: holdfast.v1.ShardStatus
-	(*DigestRequest)(nil),           // 16: holdfast.v1.DigestRequest
-	(*DigestResponse)(nil),          // 17: holdfast.v1.DigestResponse
-	(*BackupRequest)(nil),           // 18: holdfast.v1.BackupRequest
-	(*BackupPart)(nil),              // 19: holdfast.v1.BackupPart
-	(*CopyLogRequest)(nil),          // 20: holdfast.v1.CopyLogRequest
-	(*CopiedLog)(nil),               // 21: holdfast.v1.CopiedLog
-	(*NoteBackupRequest)(nil),       // 22: holdfast.v1.NoteBackupRequest
-	(*NoteBackupResponse)(nil),      // 23: holdfast.v1.NoteBackupResponse
-	(*ChangeMemberRequest)(nil),     // 24: holdfast.v1.ChangeMemberRequest
-	(*ChangeMemberResponse)(nil),    // 25: holdfast.v1.ChangeMemberResponse
-	(*DrainRequest)(nil),            // 26: holdfast.v1.DrainRequest
-	(*DrainResponse)(nil),           // 27: holdfast.v1.DrainResponse
-	(*FinalizeUpgradeRequest)(nil),  // 28: holdfast.v1.FinalizeUpgradeRequest
-	(*FinalizeUpgradeResponse)(nil), // 29: holdfast.v1.FinalizeUpgradeResponse
-	(*LeaveRequest)(nil),            // 30: holdfast.v1.LeaveRequest
-	(*LeaveResponse)(nil),           // 31: holdfast.v1.LeaveResponse
-	(*TransferRequest)(nil),         // 32: holdfast.v1.TransferRequest
-	(*TransferResponse)(nil),        // 33: holdfast.v1.TransferResponse
+	(Consistency)(0),                   // 0: holdfast.v1.Consistency
+	(*TunnelChunk)(nil),                // 1: holdfast.v1.TunnelChunk
+	(*Reachability)(nil),               // 2: holdfast.v1.Reachability
+	(*ReportReachabilityResponse)(nil), // 3: holdfast.v1.ReportReachabilityResponse
+	(*Batch)(nil),                      // 4: holdfast.v1.Batch
+	(*BatchResult)(nil),                // 5: holdfast.v1.BatchResult
+	(*Failure)(nil),                    // 6: holdfast.v1.Failure
+	(*LogPosition)(nil),                // 7: holdfast.v1.LogPosition
+	(*ReadRequest)(nil),                // 8: holdfast.v1.ReadRequest
+	(*ReadAnswer)(nil),                 // 9: holdfast.v1.ReadAnswer
+	(*ReadRequests)(nil),               // 10: holdfast.v1.ReadRequests
+	(*ReadAnswers)(nil),                // 11: holdfast.v1.ReadAnswers
+	(*RoutesRequest)(nil),              // 12: holdfast.v1.RoutesRequest
+	(*RoutesResponse)(nil),             // 13: holdfast.v1.RoutesResponse
+	(*Member)(nil),                     // 14: holdfast.v1.Member
+	(*Route)(nil),                      // 15: holdfast.v1.Route
+	(*StatusRequest)(nil),              // 16: holdfast.v1.StatusRequest
+	(*StatusResponse)(nil),             // 17: holdfast.v1.StatusResponse
+	(*ShardStatus)(nil),                // 18: holdfast.v1.ShardStatus
+	(*DigestRequest)(nil),              // 19: holdfast.v1.DigestRequest
+	(*DigestResponse)(nil),             // 20: holdfast.v1.DigestResponse
+	(*BackupRequest)(nil),              // 21: holdfast.v1.BackupRequest
+	(*BackupPart)(nil),                 // 22: holdfast.v1.BackupPart
+	(*CopyLogRequest)(nil),             // 23: holdfast.v1.CopyLogRequest
+	(*CopiedLog)(nil),                  // 24: holdfast.v1.CopiedLog
+	(*NoteBackupRequest)(nil),          // 25: holdfast.v1.NoteBackupRequest
+	(*NoteBackupResponse)(nil),         // 26: holdfast.v1.NoteBackupResponse
+	(*ChangeMemberRequest)(nil),        // 27: holdfast.v1.ChangeMemberRequest
+	(*ChangeMemberResponse)(nil),       // 28: holdfast.v1.ChangeMemberResponse
+	(*DrainRequest)(nil),               // 29: holdfast.v1.DrainRequest
+	(*DrainResponse)(nil),              // 30: holdfast.v1.DrainResponse
+	(*FinalizeUpgradeRequest)(nil),     // 31: holdfast.v1.FinalizeUpgradeRequest
+	(*FinalizeUpgradeResponse)(nil),    // 32: holdfast.v1.FinalizeUpgradeResponse
+	(*LeaveRequest)(nil),               // 33: holdfast.v1.LeaveRequest
+	(*LeaveResponse)(nil),              // 34: holdfast.v1.LeaveResponse
+	(*TransferRequest)(nil),            // 35: holdfast.v1.TransferRequest
+	(*TransferResponse)(nil),           // 36: holdfast.v1.TransferResponse
 }
 var file_holdfast_proto_depIdxs = []int32{
-	3,  // 0: holdfast.v1.BatchResult.failure:type_name -> holdfast.v1.Failure
-	0,  // 1: holdfast.v1.ReadRequest.consistency:type_name -> holdfast.v1.Consistency
-	4,  // 2: holdfast.v1.ReadAnswer.log_position:type_name -> holdfast.v1.LogPosition
-	3,  // 3: holdfast.v1.ReadAnswer.failure:type_name -> holdfast.v1.Failure
-	5,  // 4: holdfast.v1.ReadRequests.reads:type_name -> holdfast.v1.ReadRequest
-	6,  // 5: holdfast.v1.ReadAnswers.answers:type_name -> holdfast.v1.ReadAnswer
-	11, // 6: holdfast.v1.RoutesResponse.members:type_name -> holdfast.v1.Member
-	12, // 7: holdfast.v1.RoutesResponse.shards:type_name -> holdfast.v1.Route
-	15, // 8: holdfast.v1.StatusResponse.shards:type_name -> holdfast.v1.ShardStatus
-	11, // 9: holdfast.v1.StatusResponse.members:type_name -> holdfast.v1.Member
-	1,  // 10: holdfast.v1.Claims.Submit:input_type -> holdfast.v1.Batch
-	1,  // 11: holdfast.v1.Claims.Stream:input_type -> holdfast.v1.Batch
-	5,  // 12: holdfast.v1.Reads.Get:input_type -> holdfast.v1.ReadRequest
-	7,  // 13: holdfast.v1.Reads.GetMany:input_type -> holdfast.v1.ReadRequests
-	5,  // 14: holdfast.v1.Reads.Stream:input_type -> holdfast.v1.ReadRequest
-	9,  // 15: holdfast.v1.Cluster.Routes:input_type -> holdfast.v1.RoutesRequest
-	13, // 16: holdfast.v1.Cluster.Status:input_type -> holdfast.v1.StatusRequest
-	16, // 17: holdfast.v1.Cluster.Digest:input_type -> holdfast.v1.DigestRequest
-	24, // 18: holdfast.v1.Cluster.ChangeMember:input_type -> holdfast.v1.ChangeMemberRequest
-	26, // 19: holdfast.v1.Cluster.Drain:input_type -> holdfast.v1.DrainRequest
-	28, // 20: holdfast.v1.Cluster.FinalizeUpgrade:input_type -> holdfast.v1.FinalizeUpgradeRequest
-	30, // 21: holdfast.v1.Cluster.Leave:input_type -> holdfast.v1.LeaveRequest
-	18, // 22: holdfast.v1.Cluster.Backup:input_type -> holdfast.v1.BackupRequest
-	20, // 23: holdfast.v1.Cluster.CopyLog:input_type -> holdfast.v1.CopyLogRequest
-	22, // 24: holdfast.v1.Cluster.NoteBackup:input_type -> holdfast.v1.NoteBackupRequest
-	32, // 25: holdfast.v1.Cluster.Transfer:input_type -> holdfast.v1.TransferRequest
-	2,  // 26: holdfast.v1.Claims.Submit:output_type -> holdfast.v1.BatchResult
-	2,  // 27: holdfast.v1.Claims.Stream:output_type -> holdfast.v1.BatchResult
-	6,  // 28: holdfast.v1.Reads.Get:output_type -> holdfast.v1.ReadAnswer
-	8,  // 29: holdfast.v1.Reads.GetMany:output_type -> holdfast.v1.ReadAnswers
-	6,  // 30: holdfast.v1.Reads.Stream:output_type -> holdfast.v1.ReadAnswer
-	10, // 31: holdfast.v1.Cluster.Routes:output_type -> holdfast.v1.RoutesResponse
-	14, // 32: holdfast.v1.Cluster.Status:output_type -> holdfast.v1.StatusResponse
-	17, // 33: holdfast.v1.Cluster.Digest:output_type -> holdfast.v1.DigestResponse
-	25, // 34: holdfast.v1.Cluster.ChangeMember:output_type -> holdfast.v1.ChangeMemberResponse
-	27, // 35: holdfast.v1.Cluster.Drain:output_type -> holdfast.v1.DrainResponse
-	29, // 36: holdfast.v1.Cluster.FinalizeUpgrade:output_type -> holdfast.v1.FinalizeUpgradeResponse
-	31, // 37: holdfast.v1.Cluster.Leave:output_type -> holdfast.v1.LeaveResponse
-	19, // 38: holdfast.v1.Cluster.Backup:output_type -> holdfast.v1.BackupPart
-	21, // 39: holdfast.v1.Cluster.CopyLog:output_type -> holdfast.v1.CopiedLog
-	23, // 40: holdfast.v1.Cluster.NoteBackup:output_type -> holdfast.v1.NoteBackupResponse
-	33, // 41: holdfast.v1.Cluster.Transfer:output_type -> holdfast.v1.TransferResponse
-	26, // [26:42] is the sub-list for method output_type
-	10, // [10:26] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	2,  // 0: holdfast.v1.ReportReachabilityResponse.frontends:type_name -> holdfast.v1.Reachability
+	6,  // 1: holdfast.v1.BatchResult.failure:type_name -> holdfast.v1.Failure
+	0,  // 2: holdfast.v1.ReadRequest.consistency:type_name -> holdfast.v1.Consistency
+	7,  // 3: holdfast.v1.ReadAnswer.log_position:type_name -> holdfast.v1.LogPosition
+	6,  // 4: holdfast.v1.ReadAnswer.failure:type_name -> holdfast.v1.Failure
+	8,  // 5: holdfast.v1.ReadRequests.reads:type_name -> holdfast.v1.ReadRequest
+	9,  // 6: holdfast.v1.ReadAnswers.answers:type_name -> holdfast.v1.ReadAnswer
+	14, // 7: holdfast.v1.RoutesResponse.members:type_name -> holdfast.v1.Member
+	15, // 8: holdfast.v1.RoutesResponse.shards:type_name -> holdfast.v1.Route
+	18, // 9: holdfast.v1.StatusResponse.shards:type_name -> holdfast.v1.ShardStatus
+	14, // 10: holdfast.v1.StatusResponse.members:type_name -> holdfast.v1.Member
+	2,  // 11: holdfast.v1.StatusResponse.frontends:type_name -> holdfast.v1.Reachability
+	4,  // 12: holdfast.v1.Claims.Submit:input_type -> holdfast.v1.Batch
+	4,  // 13: holdfast.v1.Claims.Stream:input_type -> holdfast.v1.Batch
+	8,  // 14: holdfast.v1.Reads.Get:input_type -> holdfast.v1.ReadRequest
+	10, // 15: holdfast.v1.Reads.GetMany:input_type -> holdfast.v1.ReadRequests
+	8,  // 16: holdfast.v1.Reads.Stream:input_type -> holdfast.v1.ReadRequest
+	12, // 17: holdfast.v1.Cluster.Routes:input_type -> holdfast.v1.RoutesRequest
+	16, // 18: holdfast.v1.Cluster.Status:input_type -> holdfast.v1.StatusRequest
+	19, // 19: holdfast.v1.Cluster.Digest:input_type -> holdfast.v1.DigestRequest
+	27, // 20: holdfast.v1.Cluster.ChangeMember:input_type -> holdfast.v1.ChangeMemberRequest
+	29, // 21: holdfast.v1.Cluster.Drain:input_type -> holdfast.v1.DrainRequest
+	31, // 22: holdfast.v1.Cluster.FinalizeUpgrade:input_type -> holdfast.v1.FinalizeUpgradeRequest
+	33, // 23: holdfast.v1.Cluster.Leave:input_type -> holdfast.v1.LeaveRequest
+	21, // 24: holdfast.v1.Cluster.Backup:input_type -> holdfast.v1.BackupRequest
+	23, // 25: holdfast.v1.Cluster.CopyLog:input_type -> holdfast.v1.CopyLogRequest
+	25, // 26: holdfast.v1.Cluster.NoteBackup:input_type -> holdfast.v1.NoteBackupRequest
+	35, // 27: holdfast.v1.Cluster.Transfer:input_type -> holdfast.v1.TransferRequest
+	1,  // 28: holdfast.v1.Cluster.Tunnel:input_type -> holdfast.v1.TunnelChunk
+	2,  // 29: holdfast.v1.Cluster.ReportReachability:input_type -> holdfast.v1.Reachability
+	5,  // 30: holdfast.v1.Claims.Submit:output_type -> holdfast.v1.BatchResult
+	5,  // 31: holdfast.v1.Claims.Stream:output_type -> holdfast.v1.BatchResult
+	9,  // 32: holdfast.v1.Reads.Get:output_type -> holdfast.v1.ReadAnswer
+	11, // 33: holdfast.v1.Reads.GetMany:output_type -> holdfast.v1.ReadAnswers
+	9,  // 34: holdfast.v1.Reads.Stream:output_type -> holdfast.v1.ReadAnswer
+	13, // 35: holdfast.v1.Cluster.Routes:output_type -> holdfast.v1.RoutesResponse
+	17, // 36: holdfast.v1.Cluster.Status:output_type -> holdfast.v1.StatusResponse
+	20, // 37: holdfast.v1.Cluster.Digest:output_type -> holdfast.v1.DigestResponse
+	28, // 38: holdfast.v1.Cluster.ChangeMember:output_type -> holdfast.v1.ChangeMemberResponse
+	30, // 39: holdfast.v1.Cluster.Drain:output_type -> holdfast.v1.DrainResponse
+	32, // 40: holdfast.v1.Cluster.FinalizeUpgrade:output_type -> holdfast.v1.FinalizeUpgradeResponse
+	34, // 41: holdfast.v1.Cluster.Leave:output_type -> holdfast.v1.LeaveResponse
+	22, // 42: holdfast.v1.Cluster.Backup:output_type -> holdfast.v1.BackupPart
+	24, // 43: holdfast.v1.Cluster.CopyLog:output_type -> holdfast.v1.CopiedLog
+	26, // 44: holdfast.v1.Cluster.NoteBackup:output_type -> holdfast.v1.NoteBackupResponse
+	36, // 45: holdfast.v1.Cluster.Transfer:output_type -> holdfast.v1.TransferResponse
+	1,  // 46: holdfast.v1.Cluster.Tunnel:output_type -> holdfast.v1.TunnelChunk
+	3,  // 47: holdfast.v1.Cluster.ReportReachability:output_type -> holdfast.v1.ReportReachabilityResponse
+	30, // [30:48] is the sub-list for method output_type
+	12, // [12:30] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_proto_init() }
@@ -2531,7 +2728,7 @@ func file_holdfast_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_proto_rawDesc), len(file_holdfast_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   33,
+			NumMessages:   36,
 			NumExtensions: 0,
 			NumServices:   3,
 		},

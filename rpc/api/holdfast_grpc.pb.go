@@ -369,17 +369,19 @@ var Reads_ServiceDesc = grpc.ServiceDesc{
 }
 
 const (
-	Cluster_Routes_FullMethodName          = "/holdfast.v1.Cluster/Routes"
-	Cluster_Status_FullMethodName          = "/holdfast.v1.Cluster/Status"
-	Cluster_Digest_FullMethodName          = "/holdfast.v1.Cluster/Digest"
-	Cluster_ChangeMember_FullMethodName    = "/holdfast.v1.Cluster/ChangeMember"
-	Cluster_Drain_FullMethodName           = "/holdfast.v1.Cluster/Drain"
-	Cluster_FinalizeUpgrade_FullMethodName = "/holdfast.v1.Cluster/FinalizeUpgrade"
-	Cluster_Leave_FullMethodName           = "/holdfast.v1.Cluster/Leave"
-	Cluster_Backup_FullMethodName          = "/holdfast.v1.Cluster/Backup"
-	Cluster_CopyLog_FullMethodName         = "/holdfast.v1.Cluster/CopyLog"
-	Cluster_NoteBackup_FullMethodName      = "/holdfast.v1.Cluster/NoteBackup"
-	Cluster_Transfer_FullMethodName        = "/holdfast.v1.Cluster/Transfer"
+	Cluster_Routes_FullMethodName             = "/holdfast.v1.Cluster/Routes"
+	Cluster_Status_FullMethodName             = "/holdfast.v1.Cluster/Status"
+	Cluster_Digest_FullMethodName             = "/holdfast.v1.Cluster/Digest"
+	Cluster_ChangeMember_FullMethodName       = "/holdfast.v1.Cluster/ChangeMember"
+	Cluster_Drain_FullMethodName              = "/holdfast.v1.Cluster/Drain"
+	Cluster_FinalizeUpgrade_FullMethodName    = "/holdfast.v1.Cluster/FinalizeUpgrade"
+	Cluster_Leave_FullMethodName              = "/holdfast.v1.Cluster/Leave"
+	Cluster_Backup_FullMethodName             = "/holdfast.v1.Cluster/Backup"
+	Cluster_CopyLog_FullMethodName            = "/holdfast.v1.Cluster/CopyLog"
+	Cluster_NoteBackup_FullMethodName         = "/holdfast.v1.Cluster/NoteBackup"
+	Cluster_Transfer_FullMethodName           = "/holdfast.v1.Cluster/Transfer"
+	Cluster_Tunnel_FullMethodName             = "/holdfast.v1.Cluster/Tunnel"
+	Cluster_ReportReachability_FullMethodName = "/holdfast.v1.Cluster/ReportReachability"
 )
 
 // ClusterClient is the client API for Cluster service.
@@ -410,6 +412,11 @@ type ClusterClient interface {
 	NoteBackup(ctx context.Context, in *NoteBackupRequest, opts ...grpc.CallOption) (*NoteBackupResponse, error)
 	// Transfer makes another voter the leader of a shard. The leader answers once the other one leads.
 	Transfer(ctx context.Context, in *TransferRequest, opts ...grpc.CallOption) (*TransferResponse, error)
+	// Tunnel carries the bytes of one connection to another member's client port, like HTTP's CONNECT. It is for a client
+	// that reaches this member but not the other. The client does its own TLS handshake through it.
+	Tunnel(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[TunnelChunk, TunnelChunk], error)
+	// ReportReachability tells this member what a frontend reaches. The member keeps it in memory for a few seconds.
+	ReportReachability(ctx context.Context, in *Reachability, opts ...grpc.CallOption) (*ReportReachabilityResponse, error)
 }
 
 type clusterClient struct {
@@ -548,6 +555,29 @@ func (c *clusterClient) Transfer(ctx context.Context, in *TransferRequest, opts 
 	return out, nil
 }
 
+func (c *clusterClient) Tunnel(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[TunnelChunk, TunnelChunk], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Cluster_ServiceDesc.Streams[2], Cluster_Tunnel_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[TunnelChunk, TunnelChunk]{ClientStream: stream}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Cluster_TunnelClient = grpc.BidiStreamingClient[TunnelChunk, TunnelChunk]
+
+func (c *clusterClient) ReportReachability(ctx context.Context, in *Reachability, opts ...grpc.CallOption) (*ReportReachabilityResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReportReachabilityResponse)
+	err := c.cc.Invoke(ctx, Cluster_ReportReachability_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // ClusterServer is the server API for Cluster service.
 // All implementations must embed UnimplementedClusterServer
 // for forward compatibility.
@@ -576,6 +606,11 @@ type ClusterServer interface {
 	NoteBackup(context.Context, *NoteBackupRequest) (*NoteBackupResponse, error)
 	// Transfer makes another voter the leader of a shard. The leader answers once the other one leads.
 	Transfer(context.Context, *TransferRequest) (*TransferResponse, error)
+	// Tunnel carries the bytes of one connection to another member's client port, like HTTP's CONNECT. It is for a client
+	// that reaches this member but not the other. The client does its own TLS handshake through it.
+	Tunnel(grpc.BidiStreamingServer[TunnelChunk, TunnelChunk]) error
+	// ReportReachability tells this member what a frontend reaches. The member keeps it in memory for a few seconds.
+	ReportReachability(context.Context, *Reachability) (*ReportReachabilityResponse, error)
 	mustEmbedUnimplementedClusterServer()
 }
 
@@ -618,6 +653,12 @@ func (UnimplementedClusterServer) NoteBackup(context.Context, *NoteBackupRequest
 }
 func (UnimplementedClusterServer) Transfer(context.Context, *TransferRequest) (*TransferResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Transfer not implemented")
+}
+func (UnimplementedClusterServer) Tunnel(grpc.BidiStreamingServer[TunnelChunk, TunnelChunk]) error {
+	return status.Error(codes.Unimplemented, "method Tunnel not implemented")
+}
+func (UnimplementedClusterServer) ReportReachability(context.Context, *Reachability) (*ReportReachabilityResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReportReachability not implemented")
 }
 func (UnimplementedClusterServer) mustEmbedUnimplementedClusterServer() {}
 func (UnimplementedClusterServer) testEmbeddedByValue()                 {}
@@ -824,6 +865,31 @@ func _Cluster_Transfer_Handler(srv interface{}, ctx context.Context, dec func(in
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Cluster_Tunnel_Handler(srv interface{}, stream grpc.ServerStream) error {
+	return srv.(ClusterServer).Tunnel(&grpc.GenericServerStream[TunnelChunk, TunnelChunk]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Cluster_TunnelServer = grpc.BidiStreamingServer[TunnelChunk, TunnelChunk]
+
+func _Cluster_ReportReachability_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(Reachability)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ClusterServer).ReportReachability(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Cluster_ReportReachability_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ClusterServer).ReportReachability(ctx, req.(*Reachability))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Cluster_ServiceDesc is the grpc.ServiceDesc for Cluster service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -867,6 +933,10 @@ var Cluster_ServiceDesc = grpc.ServiceDesc{
 			MethodName: "Transfer",
 			Handler:    _Cluster_Transfer_Handler,
 		},
+		{
+			MethodName: "ReportReachability",
+			Handler:    _Cluster_ReportReachability_Handler,
+		},
 	},
 	Streams: []grpc.StreamDesc{
 		{
@@ -878,6 +948,12 @@ var Cluster_ServiceDesc = grpc.ServiceDesc{
 			StreamName:    "CopyLog",
 			Handler:       _Cluster_CopyLog_Handler,
 			ServerStreams: true,
+		},
+		{
+			StreamName:    "Tunnel",
+			Handler:       _Cluster_Tunnel_Handler,
+			ServerStreams: true,
+			ClientStreams: true,
 		},
 	},
 	Metadata: "holdfast.proto",

@@ -32,11 +32,12 @@ type Health struct {
 	// DiskFull is true if some shard takes no holds, because its leader is short of disk space.
 	DiskFull bool `json:"disk_full,omitempty"`
 	// FailureTolerance is the number of nodes that can fail without any shard losing its quorum.
-	FailureTolerance int           `json:"failure_tolerance"`
-	Members          int           `json:"members"`
-	Reachable        int           `json:"reachable"`
-	Shards           []shardHealth `json:"shards"`
-	Problems         []string      `json:"problems"`
+	FailureTolerance int              `json:"failure_tolerance"`
+	Members          int              `json:"members"`
+	Reachable        int              `json:"reachable"`
+	Shards           []shardHealth    `json:"shards"`
+	Frontends        []frontendOutput `json:"frontends,omitempty"` // those that reach a node
+	Problems         []string         `json:"problems"`
 }
 
 type shardHealth struct {
@@ -133,6 +134,10 @@ func NewHealth(s Status) Health {
 		problem("the loss of zone %s stops the sales of %d of %d shards: spread the voters over three zones",
 			zone, zones[zone], len(s.Shards))
 	}
+	out.Frontends = s.Frontends
+	for _, f := range s.Frontends {
+		out.Problems = append(out.Problems, f.problems()...)
+	}
 	out.Healthy = out.Serving && len(out.Problems) == 0
 	return out
 }
@@ -218,6 +223,13 @@ func (o Health) Table(w io.Writer) {
 		console.Row(w, "Failure tolerance:", fmt.Sprintf("%d of %d members", o.FailureTolerance, o.Members))
 	}
 	console.Row(w, "Answering:", fmt.Sprintf("%d of %d members", o.Reachable, o.Members))
+	if len(o.Frontends) > 0 {
+		var names []string
+		for _, f := range o.Frontends {
+			names = append(names, f.Name)
+		}
+		console.Row(w, "Frontends:", strings.Join(names, ", "))
+	}
 	console.Row(w)
 	console.Row(w, "SHARD", "LEADER", "VOTERS", "HEALTHY", "FAILURE TOLERANCE")
 	for _, s := range o.Shards {

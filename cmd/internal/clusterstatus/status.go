@@ -124,9 +124,10 @@ var errNoAddress = &holdfast.Error{Kind: holdfast.Unavailable, Message: "its cli
 
 // Status is the output of "cluster status": the answers of all nodes, combined.
 type Status struct {
-	Cluster string         `json:"cluster"`
-	Members []memberOutput `json:"members"`
-	Shards  []shardOutput  `json:"shards"`
+	Cluster   string           `json:"cluster"`
+	Members   []memberOutput   `json:"members"`
+	Shards    []shardOutput    `json:"shards"`
+	Frontends []frontendOutput `json:"frontends,omitempty"`
 }
 
 type memberOutput struct {
@@ -220,6 +221,7 @@ func New(members []memberStatus) Status {
 		}
 	}
 	slices.SortFunc(out.Shards, func(a, b shardOutput) int { return int(a.Shard) - int(b.Shard) })
+	out.addFrontends(members)
 	for i := range out.Shards {
 		for j := range out.Shards[i].Replicas {
 			r := &out.Shards[i].Replicas[j]

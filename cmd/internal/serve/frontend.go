@@ -27,6 +27,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/reachability"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -156,6 +157,7 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	f.Dependencies = dependency.NewMonitor(f.Logger)
 	f.endpoints = a.Endpoints
 	f.CPUBusy = new(resources.CPUMeter).Busy
+	f.SiteSells = reachability.AskSite(f.PublicURL)
 	if f.Identity, err = a.OpenIdentity(f.Logger); err != nil {
 		return err
 	}

@@ -31,6 +31,7 @@ const (
 	purposePersonKeys purpose = 3 // copying the encryption keys of buyers' personal data
 	purposeColdFiles  purpose = 4 // copying the files of offloaded events
 	purposeReadIndex  purpose = 5 // asking a shard's leader for its read index
+	purposeTunnel     purpose = 6 // carrying the connection of a client that does not reach the node directly
 )
 
 const (

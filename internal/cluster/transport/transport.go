@@ -7,6 +7,7 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -58,6 +59,8 @@ type Config struct {
 	ServeKeySync func(conn net.Conn, peerID string) error
 	// ServeColdFiles does the same for a request about the files of a shard's offloaded events.
 	ServeColdFiles func(conn net.Conn, peerID string, shard holdfast.ShardID) error
+	// ServeTunnel takes over a connection that carries a client's bytes. It may be nil.
+	ServeTunnel func(conn net.Conn, peerID string)
 	// ReadIndex returns a log index of the shard that includes everything acknowledged before the call, or 0 if this node
 	// cannot prove that it leads the shard. It may be nil.
 	ReadIndex func(shard holdfast.ShardID) uint64
@@ -158,6 +161,9 @@ func (m *Mux) handshake(conn net.Conn) {
 		if err := m.cfg.ServeColdFiles(conn, p.source, p.shard); err != nil {
 			m.cfg.Log.Debug("could not answer a request for cold files", "source", p.source, "error", err)
 		}
+	case p.purpose == purposeTunnel:
+		conn.SetDeadline(time.Time{})
+		m.cfg.ServeTunnel(conn, p.source)
 	case p.purpose == purposeReadIndex:
 		m.serveReadIndex(conn, p.shard)
 	case layer == nil:
@@ -181,6 +187,7 @@ func (m *Mux) route(p preamble) (handshakeReply, *streamLayer) {
 		return replyOtherNode, nil
 	case p.purpose == purposePersonKeys && m.cfg.ServeKeySync != nil,
 		p.purpose == purposeColdFiles && m.cfg.ServeColdFiles != nil,
+		p.purpose == purposeTunnel && m.cfg.ServeTunnel != nil,
 		p.purpose == purposeReadIndex && m.cfg.ReadIndex != nil:
 		return replyAccepted, nil
 	case p.purpose != purposeRaft || layer == nil:
@@ -281,6 +288,15 @@ func (m *Mux) DialColdFiles(id, address string, shard holdfast.ShardID) (net.Con
 	return m.dial(address, p, m.cfg.Timing.RPCTimeout)
 }
 
+// DialTunnel opens a connection that the given node treats like one to its client port. It has no deadline.
+func (m *Mux) DialTunnel(id, address string) (net.Conn, error) {
+	conn, err := m.dial(address, preamble{purpose: purposeTunnel, target: id, source: m.cfg.ID}, m.cfg.Timing.PeerPoll)
+	if err == nil {
+		conn.SetDeadline(time.Time{})
+	}
+	return conn, err
+}
+
 // nodeAddr is the address that a node advertises to its peers.
 type nodeAddr string
 
@@ -373,8 +389,10 @@ type RaftTransport struct {
 	Muted func() bool
 	Acks  FollowerAcks
 
-	heartbeats heartbeatPacer
-	layer      *streamLayer
+	heartbeats  heartbeatPacer
+	layer       *streamLayer
+	raft        atomic.Pointer[raft.Raft]
+	unreachable sync.Map // its keys are the followers whose last heartbeat has failed
 }
 
 var (
@@ -425,14 +443,21 @@ func (t *RaftTransport) AppendEntriesPipeline(
 	}), nil
 }
 
-// AppendEntries sends a request of the Raft library. It delays a heartbeat until the next one is due.
+// AppendEntries sends a request of the Raft library. It delays a heartbeat until the next one is due, and the failure of
+// an append until the follower is back.
 func (t *RaftTransport) AppendEntries(
 	id raft.ServerID, address raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
 ) error {
 	if isHeartbeat(args) {
 		t.heartbeats.await(id, t.cfg.Timing.Heartbeat, t.layer.done)
 	}
-	return t.AppendEntriesNow(id, address, args, resp)
+	err := t.AppendEntriesNow(id, address, args, resp)
+	if isHeartbeat(args) {
+		t.recordHeartbeat(id, err)
+	} else if err != nil {
+		t.awaitFollower(id, args.Term)
+	}
+	return err
 }
 
 // AppendEntriesNow is AppendEntries without a delay.
@@ -493,7 +518,11 @@ func (t *RaftTransport) InstallSnapshot(
 	if t.Muted() {
 		return errMuted
 	}
-	return t.NetworkTransport.InstallSnapshot(id, t.dialAddress(id, address), args, resp, data)
+	err := t.NetworkTransport.InstallSnapshot(id, t.dialAddress(id, address), args, resp, data)
+	if err != nil {
+		t.awaitFollower(id, args.Term)
+	}
+	return err
 }
 
 func (t *RaftTransport) TimeoutNow(

@@ -54,9 +54,10 @@ type Conn struct {
 	shardConns  atomic.Pointer[map[holdfast.ShardID]*shardConn]
 	movedEvents atomic.Pointer[map[holdfast.EventID]holdfast.ShardID] // the new shard of each event that has moved
 
-	mu     sync.Mutex
-	conns  map[string][]*memberConn // connections by member address; they stay open until Close
-	closed bool
+	mu      sync.Mutex
+	conns   map[path][]*memberConn // they stay open until Close, or until the member gets another path
+	tunnels map[string]path        // by address, for the members that answer only through another
+	closed  bool
 }
 
 // Client is a *Conn, or a type that is defined as one: *client.Client or *admin.Client.
@@ -104,7 +105,8 @@ func New(endpoints []string, opts ...Option) (*Conn, error) {
 	if len(endpoints) == 0 {
 		return nil, WithOp("client", Invalid("endpoints", "at least one member's address is required"))
 	}
-	c := &Conn{timeout: TimeoutDefault, log: slog.New(slog.DiscardHandler), conns: map[string][]*memberConn{}}
+	c := &Conn{timeout: TimeoutDefault, log: slog.New(slog.DiscardHandler), conns: map[path][]*memberConn{},
+		tunnels: map[string]path{}}
 	c.self = c
 	c.dialOptions = []grpc.DialOption{
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
@@ -146,11 +148,11 @@ func (c *Conn) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var errs []error
-	for address, conns := range c.conns {
+	for p, conns := range c.conns {
 		for _, conn := range conns {
 			errs = append(errs, conn.Close())
 		}
-		delete(c.conns, address)
+		delete(c.conns, p)
 	}
 	return errors.Join(errs...)
 }

@@ -112,11 +112,14 @@ func AskMajority[T any](
 			known = &memberList{members, time.Now()}
 			c.recentMembers.Store(known)
 		}
+		slow := time.AfterFunc(retry.AnswerTimeout, func() { c.routes.refreshAfter(retry.LookupInterval) })
 		answers, err := awaitMajority(within, known.members, AskAll(c, known.members, question))
+		slow.Stop()
 		if err == nil || isFinal(err) {
 			return answers, err
 		}
 		c.recentMembers.Store(nil)
+		c.routes.refreshAfter(retry.LookupInterval) // it finds other paths to members that do not answer
 		if err = c.awaitRetry(within, &backoff, deadline, err); err != nil {
 			return nil, err
 		}

@@ -1,6 +1,9 @@
 package conn
 
 import (
+	"context"
+	"net"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc"
@@ -23,11 +26,12 @@ type memberConn struct {
 	streams int // number of open streamed reads; guarded by Conn.mu
 }
 
-// Member returns the connection to a member that commands and short reads use, creating it on first use.
+// Member returns the connection to a member that commands and short reads use, creating it on first use. Call it again
+// for a retry, because a connection is closed when the member gets another path.
 func (c *Conn) Member(address string) (*grpc.ClientConn, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	conn, err := c.memberConn(address, 0)
+	conn, err := c.memberConn(c.pathTo(address), 0)
 	if err != nil {
 		return nil, err
 	}
@@ -40,7 +44,7 @@ func (c *Conn) reserveStream(address string) (_ *grpc.ClientConn, release func()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for i := range connsPerMember {
-		conn, err := c.memberConn(address, i)
+		conn, err := c.memberConn(c.pathTo(address), i)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -67,16 +71,21 @@ func (c *Conn) reserveStream(address string) (_ *grpc.ClientConn, release func()
 
 // memberConn returns connection i to a member, creating it on first use. The ones before it must exist. The caller must
 // hold c.mu.
-func (c *Conn) memberConn(address string, i int) (*memberConn, error) {
+func (c *Conn) memberConn(p path, i int) (*memberConn, error) {
 	if c.closed {
 		return nil, errClosed
 	}
-	if i == len(c.conns[address]) {
-		conn, err := grpc.NewClient("passthrough:///"+address, c.dialOptions...)
-		if err != nil {
-			return nil, Invalid("endpoints", "%s: %v", address, err)
+	if i == len(c.conns[p]) {
+		options := c.dialOptions
+		if p.via != "" {
+			dial := func(ctx context.Context, _ string) (net.Conn, error) { return c.dialTunnel(ctx, p) }
+			options = append(slices.Clip(options), grpc.WithContextDialer(dial))
 		}
-		c.conns[address] = append(c.conns[address], &memberConn{ClientConn: conn})
+		conn, err := grpc.NewClient("passthrough:///"+p.address, options...)
+		if err != nil {
+			return nil, Invalid("endpoints", "%s: %v", p.address, err)
+		}
+		c.conns[p] = append(c.conns[p], &memberConn{ClientConn: conn})
 	}
-	return c.conns[address][i], nil
+	return c.conns[p][i], nil
 }

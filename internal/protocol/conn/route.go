@@ -31,6 +31,10 @@ type routes struct {
 	current        string          // see currentMember
 	currentUntil   time.Time
 	unresponsiveAt map[string]time.Time // when members last failed to answer in time
+
+	roster    []*api.Member                  // from the latest answer
+	answers   map[string]*api.RoutesResponse // by address; nil after a failure, absent before the first request ends
+	searching map[string]bool                // addresses for which searchPath runs
 }
 
 // refreshRound tracks one round of requests that ask all members concurrently which nodes lead the shards.
@@ -59,6 +63,8 @@ func (r *routes) init(c *Conn, endpoints []string) {
 	r.members = append([]string(nil), endpoints...)
 	r.leaders = map[holdfast.ShardID]retry.Leader{}
 	r.inFlight = map[string]bool{}
+	r.searching = map[string]bool{}
+	r.answers = map[string]*api.RoutesResponse{}
 	r.unresponsiveAt = map[string]time.Time{}
 }
 
@@ -205,12 +211,20 @@ func (r *routes) awaitRefresh(ctx context.Context, deadline time.Time) error {
 func (r *routes) ask(n *refreshRound, address string) {
 	ctx, cancel := context.WithTimeout(r.c.ctx, routesTimeout)
 	defer cancel()
+	slow := time.AfterFunc(retry.AnswerTimeout, func() { r.suspect(address) })
 	answer, err := fetchRoutes(ctx, r.c, address)
+	if slow.Stop() && err != nil && !isFinal(err) {
+		r.suspect(address)
+	}
 
 	r.mu.Lock()
 	var moved []holdfast.ShardID
 	if err == nil {
 		moved, err = r.merge(address, answer)
+	}
+	r.answers[address] = answer
+	if err != nil {
+		r.answers[address] = nil
 	}
 	delete(r.inFlight, address)
 	n.waiting--
@@ -286,6 +300,8 @@ func (r *routes) setMembers(members []*api.Member) {
 	for _, address := range r.endpoints {
 		add(address)
 	}
+	r.roster = members[:min(len(members), membersMax)]
+	maps.DeleteFunc(r.answers, func(address string, _ *api.RoutesResponse) bool { return !known[address] })
 }
 
 // leaderChanged tells the shard's connection about the new leader.

@@ -82,31 +82,33 @@ func (c Caller) String() string {
 
 // methodRoles maps each RPC to the roles that may call it.
 var methodRoles = map[string]role.Set{
-	"/holdfast.v1.Claims/Submit":           role.Frontend | role.Operator | role.AnyUser, // CheckBatch also checks each command in the batch
-	"/holdfast.v1.Claims/Stream":           role.Frontend | role.Operator | role.AnyUser,
-	"/holdfast.v1.Reads/Get":               role.Frontend | role.Operator | role.AnyUser, // CheckRead also checks the read
-	"/holdfast.v1.Reads/GetMany":           role.Frontend | role.Operator | role.AnyUser,
-	"/holdfast.v1.Reads/Stream":            role.Frontend | role.Operator | role.AnyUser,
-	"/holdfast.v1.Cluster/Routes":          role.Member | role.Frontend | role.Operator | role.AnyUser,
-	"/holdfast.v1.Cluster/Status":          role.Member | role.Settlement | role.Operator,
-	"/holdfast.v1.Cluster/Backup":          role.Operator,
-	"/holdfast.v1.Cluster/CopyLog":         role.Operator,
-	"/holdfast.v1.Cluster/NoteBackup":      role.Operator,
-	"/holdfast.v1.Cluster/Digest":          role.Operator,
-	"/holdfast.v1.Cluster/ChangeMember":    role.Member | role.Operator, // see CheckRemoval
-	"/holdfast.v1.Cluster/FinalizeUpgrade": role.Operator,
-	"/holdfast.v1.Cluster/Drain":           role.Operator,
-	"/holdfast.v1.Cluster/Leave":           role.Operator,
-	"/holdfast.v1.Cluster/Transfer":        role.Operator,
-	"/holdfast.v1.Persons/Put":             role.Frontend | role.Operator,
-	"/holdfast.v1.Persons/Erase":           role.Settlement | role.Operator,
-	"/holdfast.v1.Persons/Export":          role.Operator,
-	"/holdfast.v1.Persons/Holds":           role.Settlement | role.Operator,
-	"/holdfast.v1.Persons/Summary":         role.Settlement | role.Operator,
-	"/holdfast.v1.Persons/Keys":            role.Settlement | role.Operator,
-	"/grpc.health.v1.Health/Check":         role.Member | role.Frontend | role.Operator,
-	"/grpc.health.v1.Health/List":          role.Member | role.Frontend | role.Operator,
-	"/grpc.health.v1.Health/Watch":         role.Member | role.Frontend | role.Operator,
+	"/holdfast.v1.Claims/Submit":              role.Frontend | role.Operator | role.AnyUser, // CheckBatch also checks each command in the batch
+	"/holdfast.v1.Claims/Stream":              role.Frontend | role.Operator | role.AnyUser,
+	"/holdfast.v1.Reads/Get":                  role.Frontend | role.Operator | role.AnyUser, // CheckRead also checks the read
+	"/holdfast.v1.Reads/GetMany":              role.Frontend | role.Operator | role.AnyUser,
+	"/holdfast.v1.Reads/Stream":               role.Frontend | role.Operator | role.AnyUser,
+	"/holdfast.v1.Cluster/Routes":             role.Member | role.Frontend | role.Operator | role.AnyUser,
+	"/holdfast.v1.Cluster/Tunnel":             role.Member | role.Frontend | role.Operator | role.AnyUser,
+	"/holdfast.v1.Cluster/ReportReachability": role.Frontend,
+	"/holdfast.v1.Cluster/Status":             role.Member | role.Settlement | role.Operator,
+	"/holdfast.v1.Cluster/Backup":             role.Operator,
+	"/holdfast.v1.Cluster/CopyLog":            role.Operator,
+	"/holdfast.v1.Cluster/NoteBackup":         role.Operator,
+	"/holdfast.v1.Cluster/Digest":             role.Operator,
+	"/holdfast.v1.Cluster/ChangeMember":       role.Member | role.Operator, // see CheckRemoval
+	"/holdfast.v1.Cluster/FinalizeUpgrade":    role.Operator,
+	"/holdfast.v1.Cluster/Drain":              role.Operator,
+	"/holdfast.v1.Cluster/Leave":              role.Operator,
+	"/holdfast.v1.Cluster/Transfer":           role.Operator,
+	"/holdfast.v1.Persons/Put":                role.Frontend | role.Operator,
+	"/holdfast.v1.Persons/Erase":              role.Settlement | role.Operator,
+	"/holdfast.v1.Persons/Export":             role.Operator,
+	"/holdfast.v1.Persons/Holds":              role.Settlement | role.Operator,
+	"/holdfast.v1.Persons/Summary":            role.Settlement | role.Operator,
+	"/holdfast.v1.Persons/Keys":               role.Settlement | role.Operator,
+	"/grpc.health.v1.Health/Check":            role.Member | role.Frontend | role.Operator,
+	"/grpc.health.v1.Health/List":             role.Member | role.Frontend | role.Operator,
+	"/grpc.health.v1.Health/Watch":            role.Member | role.Frontend | role.Operator,
 }
 
 // CheckMethod returns an error if a caller may not use an RPC. method has the form /package.Service/Method.

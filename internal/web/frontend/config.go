@@ -2,6 +2,7 @@ package frontend
 
 import (
 	"cmp"
+	"context"
 	"crypto/tls"
 	"log/slog"
 	"net"
@@ -106,6 +107,8 @@ type Config struct {
 	// CPUBusy returns the share of time, from 0 to 1, in which the machine's cores have worked since the last call. One
 	// goroutine calls it. If nil, waiting rooms follow latency alone.
 	CPUBusy func() float64
+	// SiteSells may be nil: see reachability.Reporter.
+	SiteSells func(context.Context) bool
 	// StaticSuffix lets tests imitate another build: see page.Config.
 	StaticSuffix string
 

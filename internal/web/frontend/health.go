@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/web/reachability"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -27,7 +28,8 @@ const clusterTimeout = 10 * time.Second
 
 // healthChecks remembers whether a load balancer is checking this frontend.
 type healthChecks struct {
-	stopping atomic.Bool
+	stopping     atomic.Bool
+	reachability reachability.Reporter
 	// The times of the last two checks that passed, in Unix milliseconds. One alone is a script that awaits the start.
 	lastMs, previousMs atomic.Int64
 
@@ -48,11 +50,14 @@ func (s *Server) AnnounceStop(delay time.Duration) {
 	}
 }
 
-// Ready returns an error if no visitors should be sent to this frontend: it is stopping, or no member of the cluster
-// answers.
+// Ready returns an error if no visitors should be sent to this frontend: it is stopping, no member of the cluster
+// answers, or it cannot sell while another frontend can.
 func (s *Server) Ready() error {
 	if s.health.stopping.Load() || s.draining.Load() {
 		return errors.New("draining")
+	}
+	if err := s.health.reachability.Err(); err != nil {
+		return err
 	}
 	if _, err := s.events.List(s.ctx); err != nil || s.cfg.Now().Sub(s.events.LoadedAt()) > clusterTimeout {
 		return errors.New("no member of the cluster answers")
@@ -106,5 +111,15 @@ func (s *Server) readyz(r *server.Request) error {
 	if err != nil {
 		return r.Bytes(http.StatusServiceUnavailable, "text/plain; charset=utf-8", []byte(err.Error()+"\n"))
 	}
-	return r.Bytes(http.StatusOK, "text/plain; charset=utf-8", []byte("ready\n"))
+	return r.Bytes(http.StatusOK, "text/plain; charset=utf-8", []byte(reachability.ReadyText))
+}
+
+// reportReachability runs until the server closes.
+func (s *Server) reportReachability() {
+	r := &s.health.reachability
+	r.Name = s.cfg.Name
+	r.Client = s.cfg.Client
+	r.Dependencies = s.cfg.Dependencies
+	r.SiteSells = s.cfg.SiteSells
+	r.Run(s.ctx)
 }

@@ -21,6 +21,7 @@ func (s *Server) Open(ctx context.Context) error {
 	}
 	s.wg.Go(func() { s.queue.SigningKeys.Run(s.ctx) })
 	s.wg.Go(s.events.EvictIdle)
+	s.wg.Go(s.reportReachability)
 	s.wg.Go(func() { s.accounts.Run(s.ctx) })
 	s.wg.Go(func() { s.rehearsals.Run(s.ctx) })
 	paymentsPerSecond := func(account string) float64 {

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/reachability"
 )
 
 // A known path with the wrong method returns 405 and an Allow header, not 404.
@@ -117,6 +118,27 @@ func TestReadyzWithoutTheCluster(t *testing.T) {
 		g.clock.advance(2 * time.Second)
 		return b.get(s, "/readyz").status == 200
 	})
+}
+
+func TestAFrontendThatCannotSellLeavesTheLoadBalancer(t *testing.T) {
+	soak.Parallel(t)
+	g := newEmptyCluster(t, testcluster.Config{Loopback: true})
+	g.event = g.load(hallSpec("evening"))
+	var w cuttableConn
+	cl, err := client.New(g.cluster.Endpoints(), client.WithDialOptions(grpc.WithContextDialer(w.dial)))
+	must(t, err)
+	defer cl.Close()
+	other := g.serve()
+	s := g.serve(func(c *Config) {
+		c.Client = cl
+		c.SiteSells = func(context.Context) bool { return other.CheckHolds() == nil }
+	})
+	must(t, s.Ready())
+	w.set(true)
+	until(t, "it leaves", func() bool { return errors.Is(s.Ready(), reachability.ErrCutOff) })
+	newBrowser(t).get(s, "/readyz?exclude=sales").want(503)
+	w.set(false)
+	until(t, "it returns", func() bool { return s.Ready() == nil })
 }
 
 func TestReadyzSaysNoWhileHoldsFail(t *testing.T) {

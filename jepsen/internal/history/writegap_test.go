@@ -27,3 +27,27 @@ func TestTheLongestTimeWithoutAnAnswer(t *testing.T) {
 		}
 	}
 }
+
+func TestLimitsOfWriteGaps(t *testing.T) {
+	// The fault lasts from second 10 to 20. One shard always answers, the other not between two of its answers.
+	for _, c := range []struct {
+		single      bool
+		from, until time.Duration
+		fails       bool
+	}{
+		{true, 11, 13, false}, {true, 11, 14, true}, {true, 19, 22, true}, {true, 1, 9, false},
+		{false, 10, 25, false}, {false, 10, 26, true}, {false, 22, 28, true}, {false, 29, 40, false},
+	} {
+		var steady, pausing AnswerTimes
+		for second := range time.Duration(41) {
+			steady = append(steady, second*time.Second)
+			if second <= c.from || second >= c.until {
+				pausing = append(pausing, second*time.Second)
+			}
+		}
+		f := Fault{Single: c.single, From: 10 * time.Second, Healed: 20 * time.Second, Until: 40 * time.Second}
+		if err := f.CheckGaps(f.WriteGaps([]AnswerTimes{steady, pausing, steady}, 30*time.Second)); (err != nil) != c.fails {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}

@@ -25,7 +25,8 @@ type Fault struct {
 	Inject func(target *Target, r *rand.Rand) (heal func() error, err error)
 	// DurationMax is the fault's maximum duration; the minimum is half of that. It defaults to DurationDefault.
 	DurationMax time.Duration
-	// SingleMember is true if the fault affects only one member, so the others must keep serving.
+	// SingleMember is true if the fault affects only one member or link of a cluster of three, or the clients' links to
+	// some members, so the cluster must keep serving.
 	SingleMember bool
 	// LosesData is true if a member may lose its data and restart as a learner (a member without a vote). Schedule then
 	// runs the CLI command that makes it a voter again. Until then, losing a second member could leave the cluster

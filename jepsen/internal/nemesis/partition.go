@@ -6,12 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"time"
 
 	"github.com/holdfast-db/holdfast/jepsen/internal/cluster"
 )
 
-// partitionFaults are faults that cut links between members. Clients can still reach every member, so they keep sending
-// requests to a leader that is cut off from its followers.
+// partitionFaults are faults that cut links. Where those are between members, clients can still reach every member, so
+// they keep sending requests to a leader that is cut off from its followers.
 var partitionFaults = []Fault{
 	{
 		Name:         "isolate-leader",
@@ -30,8 +31,9 @@ var partitionFaults = []Fault{
 		},
 	},
 	{
-		Name:        "halves",
-		Description: "the cluster is split in two, one part with a majority",
+		Name:         "halves",
+		Description:  "the cluster is split in two, one part with a majority",
+		SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			all := target.shuffled(r)
 			half := len(all) / 2
@@ -46,8 +48,9 @@ var partitionFaults = []Fault{
 		},
 	},
 	{
-		Name:        "bridge",
-		Description: "two members are connected only through a third",
+		Name:         "bridge",
+		Description:  "two members are connected only through a third",
+		SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			all := target.shuffled(r) // all[0] stays connected to both halves
 			half := (len(all) + 1) / 2
@@ -104,7 +107,37 @@ var partitionFaults = []Fault{
 			return cut(target, [][2]int{{all[0], all[1]}})
 		},
 	},
+	{
+		Name:         "hide-leader",
+		Description:  "clients and frontends do not reach the leader, but the other members do",
+		SingleMember: true,
+		DurationMax:  clientCutMax,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			return cut(target, linksBetween([]int{cluster.Clients}, []int{target.leader(r)}))
+		},
+	},
+	{
+		Name:         "hide-answers",
+		Description:  "the leader executes what clients and frontends send, but its answers are lost",
+		SingleMember: true,
+		DurationMax:  clientCutMax,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			return cut(target, linksTo(cluster.Clients, []int{target.leader(r)}))
+		},
+	},
+	{
+		Name:         "hide-all-but-one",
+		Description:  "clients and frontends reach only one member",
+		SingleMember: true,
+		DurationMax:  clientCutMax,
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			return cut(target, linksBetween([]int{cluster.Clients}, target.others(target.randomMember(r))))
+		},
+	},
 }
+
+// clientCutMax makes a cut between clients and members outlast the limit for write gaps.
+const clientCutMax = 6 * time.Second
 
 // linksFrom returns the directed links from i to each of the others. A link is a pair {sender, receiver}.
 func linksFrom(i int, others []int) (links [][2]int) {

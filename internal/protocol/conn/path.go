@@ -1,0 +1,275 @@
+package conn
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/connectivity"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/tunnel"
+	"github.com/holdfast-db/holdfast/rpc/api"
+)
+
+// This file routes around a partial partition: the client does not reach a member, but reaches another that does. The
+// probes are like the indirect pings of SWIM (Das et al., 2002), and the detour like that of Nifty (Alfatafta et al.,
+// "Toward a Generic Fault Tolerance Technique for Partial Network Partitioning", OSDI 2020).
+
+// A path is a way to a member.
+type path struct {
+	address string // the member's client address
+	via     string // the client address of the member that carries the tunnel; empty for a direct connection
+	id      string // the member's id; empty for a direct connection
+}
+
+const (
+	// pathGraceMin is the least time that a suspected path gets to answer, once another has shown that its member lives.
+	pathGraceMin = 250 * time.Millisecond
+	// searchPause is the time between two searches for a path to the same member.
+	searchPause = 250 * time.Millisecond
+	// directRetryInterval is how often the direct path is tried while a tunnel is in use.
+	directRetryInterval = 2 * time.Second
+)
+
+// pathTo returns the path that is in use. The caller must hold c.mu.
+func (c *Conn) pathTo(address string) path { return cmp.Or(c.tunnels[address], path{address: address}) }
+
+func (c *Conn) currentPath(address string) path {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.pathTo(address)
+}
+
+// suspect searches in the background for a better path to a member, unless such a search is running.
+func (r *routes) suspect(address string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.searching[address] {
+		return
+	}
+	r.searching[address] = r.c.startGoroutine(func() {
+		r.searchPath(address)
+		r.c.pause(searchPause)
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		delete(r.searching, address)
+	})
+}
+
+// searchPath changes the path to a member if another works and the current one does not.
+func (r *routes) searchPath(address string) {
+	c := r.c
+	current := c.currentPath(address)
+	others := slices.DeleteFunc(r.pathsTo(address), func(p path) bool { return p == current })
+	began := time.Now()
+	found, ok := c.firstToAnswer(others)
+	// The member may only have been slow or restarting. So the current path gets as long as the other has needed.
+	if ok && !c.answersWithin(max(pathGraceMin, time.Since(began)), current) {
+		c.switchPath(current, found)
+	}
+	for _, p := range others {
+		c.closeIfUnused(p)
+	}
+}
+
+// pathsTo returns the direct path, and one through each other member that has not failed its last request.
+func (r *routes) pathsTo(address string) []path {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	paths := []path{{address: address}}
+	for _, target := range r.roster { // a replaced member and its successor share an address
+		if target.GetClientAddress() != address {
+			continue
+		}
+		for _, m := range r.roster {
+			if via := m.GetClientAddress(); via != "" && via != address && !r.failed(via) {
+				paths = append(paths, path{address, via, target.GetId()})
+			}
+		}
+	}
+	return paths
+}
+
+// failed reports whether the last request for routes to this address has failed. The caller must hold r.mu.
+func (r *routes) failed(address string) bool {
+	answer, asked := r.answers[address]
+	return asked && answer == nil
+}
+
+// firstToAnswer probes the paths at the same time.
+func (c *Conn) firstToAnswer(paths []path) (first path, ok bool) {
+	ctx, cancel := context.WithTimeout(c.ctx, routesTimeout)
+	defer cancel()
+	var probes sync.WaitGroup
+	var once sync.Once
+	for _, p := range paths {
+		probes.Go(func() {
+			if c.probe(ctx, p) {
+				once.Do(func() { first = p })
+				cancel()
+			}
+		})
+	}
+	probes.Wait()
+	return first, first != path{}
+}
+
+// answersWithin probes a path, and goes on connecting until the time is up. gRPC's backoff does not count.
+func (c *Conn) answersWithin(limit time.Duration, p path) bool {
+	if conn, err := c.firstConn(p); err == nil && conn.GetState() == connectivity.TransientFailure {
+		limit += connectBackoff.MaxDelay
+	}
+	ctx, cancel := context.WithTimeout(c.ctx, limit)
+	defer cancel()
+	return c.probe(ctx, p, grpc.WaitForReady(true))
+}
+
+func (c *Conn) probe(ctx context.Context, p path, opts ...grpc.CallOption) bool {
+	conn, err := c.firstConn(p)
+	if err == nil {
+		_, err = api.NewClusterClient(conn).Routes(ctx, &api.RoutesRequest{}, opts...)
+	}
+	return err == nil
+}
+
+func (c *Conn) firstConn(p path) (*memberConn, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.memberConn(p, 0)
+}
+
+// switchPath replaces a path, if it is still in use. Closing its connections makes the calls on them try again at once.
+func (c *Conn) switchPath(from, to path) {
+	c.mu.Lock()
+	switch {
+	case c.closed || c.pathTo(from.address) != from:
+	case to.via == "":
+		delete(c.tunnels, to.address)
+		c.log.Info("the tunnel to a member is no longer needed", "member", to.address)
+	default:
+		c.tunnels[to.address] = to
+		c.log.Warn("a member answers only through another", "member", to.address, "via", to.via)
+		c.wg.Go(func() { c.returnToDirect(to) })
+	}
+	c.mu.Unlock()
+	c.closeIfUnused(from)
+}
+
+// returnToDirect gives a tunnel up when the direct path works again, or the member has left the cluster.
+func (c *Conn) returnToDirect(detour path) {
+	direct := path{address: detour.address}
+	for c.pause(directRetryInterval) && c.currentPath(detour.address) == detour {
+		if !c.routes.hasMember(detour.id) || c.answersWithin(routesTimeout, direct) {
+			c.switchPath(detour, direct)
+		}
+		c.closeIfUnused(direct)
+	}
+}
+
+func (r *routes) hasMember(id string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.ContainsFunc(r.roster, func(m *api.Member) bool { return m.GetId() == id })
+}
+
+// closeIfUnused closes a path's connections in the background, because gRPC may take seconds over a broken one.
+func (c *Conn) closeIfUnused(p path) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.closed || c.pathTo(p.address) == p {
+		return
+	}
+	for _, conn := range c.conns[p] {
+		c.wg.Go(func() { _ = conn.Close() }) // it fails only the second time
+	}
+	delete(c.conns, p)
+}
+
+// pause waits for d. It returns false, early, if the client is closed.
+func (c *Conn) pause(d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-c.ctx.Done():
+		return false
+	}
+}
+
+// dialTunnel returns a connection to a member that another member carries. dialing limits only its opening.
+func (c *Conn) dialTunnel(dialing context.Context, p path) (net.Conn, error) {
+	carrier, err := c.firstConn(path{address: p.via})
+	if err != nil {
+		return nil, err
+	}
+	near, far := net.Pipe()
+	ctx, cancel := context.WithCancel(c.ctx)
+	context.AfterFunc(ctx, func() { far.Close() })
+	defer context.AfterFunc(dialing, cancel)()
+	stream, err := api.NewClusterClient(carrier).Tunnel(ctx)
+	if err == nil {
+		err = stream.Send(&api.TunnelChunk{Member: p.id})
+	}
+	if err != nil {
+		cancel()
+		return nil, err
+	}
+	// If the client is closed, these do not start, and the end of ctx closes the pipe.
+	c.startGoroutine(func() { tunnel.Send(stream, far) })
+	c.startGoroutine(func() { tunnel.Receive(far, stream) })
+	return tunnelConn{near, cancel}, nil
+}
+
+// tunnelConn ends its stream when it is closed.
+type tunnelConn struct {
+	net.Conn
+	cancel context.CancelFunc
+}
+
+func (t tunnelConn) Close() error {
+	t.cancel()
+	return t.Conn.Close()
+}
+
+// View is what a client reaches of its cluster.
+type View struct {
+	Answering  []*api.Member      // directly or through a tunnel
+	Tunnelled  []*api.Member      // those of Answering that need a tunnel
+	Silent     []*api.Member      // they have failed their last request
+	Leaderless []holdfast.ShardID // sorted; shards with events that none of Answering says it leads
+}
+
+// View returns what the members' last answers show, and asks them again in the background. Call it at intervals.
+func (c *Conn) View() (v View) {
+	r := &c.routes
+	defer r.refresh()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	leaderless := maps.Clone(r.leaders)
+	delete(leaderless, holdfast.Directory)
+	for _, m := range r.roster {
+		address := m.GetClientAddress()
+		if r.failed(address) {
+			v.Silent = append(v.Silent, m)
+		}
+		if r.answers[address] == nil {
+			continue
+		}
+		v.Answering = append(v.Answering, m)
+		if c.currentPath(address).via != "" {
+			v.Tunnelled = append(v.Tunnelled, m)
+		}
+		for _, route := range r.answers[address].GetShards() {
+			if route.GetLeader() == m.GetId() {
+				delete(leaderless, holdfast.ShardID(route.GetShard()))
+			}
+		}
+	}
+	v.Leaderless = slices.Sorted(maps.Keys(leaderless))
+	return v
+}
