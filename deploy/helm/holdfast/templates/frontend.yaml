@@ -122,6 +122,8 @@ spec:
       from:
         - namespaceSelector:
             matchLabels: {kubernetes.io/metadata.name: {{ quote .Values.ingressNamespace }}}
+        - podSelector: # frontends pass a rehearsal's requests on to each other
+            matchLabels: {{ $labels }}
     - ports: [{port: admin}]
       from:
         - namespaceSelector:
