@@ -103,6 +103,9 @@ func (s *state) changeAddresses(order uint32, change func()) {
 
 // setMailHash replaces the address of an order's buyer.
 func (m *Machine) setMailHash(order uint32, mail holdfast.MailHash) {
+	if o := m.state.orders.At(order); m.hasAddress(o) && m.state.detailsOf(o).MailHash != mail {
+		m.beginMailRound(order)
+	}
 	m.state.changeAddresses(order, func() { m.editDetails(order).MailHash = mail })
 }
 

@@ -219,6 +219,14 @@ func TestCancellationRefundsOrdersInEveryState(t *testing.T) {
 }
 
 func TestCancellationWaitsForTheWorkers(t *testing.T) {
+	cancelWithoutWorkers(t, &command.Subscribe{}, 100+orderSweepBacklogMax/2) // each order adds two webhooks
+}
+
+func TestCancellationDoesNotWaitForTheMailServer(t *testing.T) {
+	cancelWithoutWorkers(t, &command.Subscribe{Organization: "another"}, 0)
+}
+
+func cancelWithoutWorkers(t *testing.T, webhooks *command.Subscribe, wantUnprocessed int64) {
 	const orders = orderSweepBacklogMax + 100
 	s := newCheckout(t, func(spec *eventspec.Spec) { spec.Sections[2].Capacity = orders })
 	var cmds []command.Command
@@ -239,10 +247,11 @@ func TestCancellationWaitsForTheWorkers(t *testing.T) {
 	s.entry(0, cmds...)
 	s.finishEffects()
 	s.compareWithRestored()
+	s.must(holdfast.OK, webhooks)
 	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
 	equal(t, "after one entry", s.progress().Unprocessed, orders-orderSweepChangesMax)
 	s.wait(3000)
-	equal(t, "without workers", s.progress().Unprocessed, 100)
+	equal(t, "without workers", s.progress().Unprocessed, wantUnprocessed)
 	to := shardWithNeighbour(t, 4)
 	equal(t, "move to another shard", move(s, to), holdfast.OK)
 	s = to
@@ -316,13 +325,14 @@ func TestWaitlistWithoutAQueue(t *testing.T) {
 
 	s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundBuyer, ReturnSeats: true})
 	s.must(holdfast.SeatHeld, wantSeats(9, 0))
+	s.mailOffer(holdfast.NotificationOffered)
 	s.wait(2000)
 	s.must(holdfast.HoldExpired, &command.ClaimOffer{Hold: first.Offer, Buyer: buyerNo(1)})
 	s.must(holdfast.OK, &command.ClaimOffer{Hold: second.Offer, Buyer: buyerNo(1)})
 	s.must(holdfast.OK, &command.BeginPayment{Hold: second.Offer, Buyer: buyerNo(1), Attempt: 1, Amount: eur(10_000)})
 	s.must(holdfast.HoldInPayment, &command.ClaimOffer{Hold: second.Offer, Buyer: buyerNo(3)})
 	_, mails := s.finishEffects()
-	equal(t, "mailed offers", mails[holdfast.NotificationOffered], 2)
+	equal(t, "further mailed offers", mails[holdfast.NotificationOffered], 1)
 	equal(t, "addresses", s.m.state.persons.Len(), 2)
 	s.must(holdfast.OK, &command.SetSale{State: holdfast.SaleClosed})
 	equal(t, "addresses after the sale", s.m.state.persons.Len(), 1)

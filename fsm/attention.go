@@ -16,10 +16,10 @@ import (
 
 // openProblems has the slots of an event's records that wait for staff. It is derived, and a StateView must not use it.
 type openProblems struct {
-	stuckRefunds, stuckEmails slotSet          // effects
-	disputes                  slotSet          // payments
-	refundsDue                slotSet          // orders
-	invoices                  map[uint32]int64 // the due date of each open invoice, in Unix milliseconds
+	stuckRefunds, stuckEmails   slotSet          // effects
+	disputes                    slotSet          // payments
+	refundsDue, failedAddresses slotSet          // orders
+	invoices                    map[uint32]int64 // the due date of each open invoice, in Unix milliseconds
 }
 
 type slotSet map[uint32]struct{}
@@ -35,11 +35,12 @@ func (set *slotSet) put(slot uint32, isIn bool) {
 	}
 }
 
-// isStuck reports whether an effect has failed for good, or several times. A refund that is pending at the bank has not,
-// because each of its tries only checks its status.
+// isStuck reports whether an effect has failed for good or several times, or waits for a mail server that is down.
+// A refund that is pending at the bank is not stuck, because each of its tries only checks its status.
 func (x *effectRecord) isStuck() bool {
 	const triesStuck = 4
-	return x.State == holdfast.EffectDeadLettered || x.Tries >= triesStuck && !x.isPendingAtBank()
+	isPostponed := x.Kind == holdfast.EffectReceipt && x.Tries == 0 && x.CodeBytes > 0
+	return isPostponed || x.State == holdfast.EffectDeadLettered || x.Tries >= triesStuck && !x.isPendingAtBank()
 }
 
 func (p *openProblems) putEffect(slot uint32, x *effectRecord, isStuck bool) {
@@ -47,7 +48,8 @@ func (p *openProblems) putEffect(slot uint32, x *effectRecord, isStuck bool) {
 	case holdfast.EffectRefund:
 		p.stuckRefunds.put(slot, isStuck)
 	case holdfast.EffectReceipt:
-		p.stuckEmails.put(slot, isStuck)
+		hasMarkedOrder := x.State == holdfast.EffectDeadLettered && x.isMailToBuyer() // see failedAddresses
+		p.stuckEmails.put(slot, isStuck && !hasMarkedOrder)
 	}
 }
 
@@ -67,6 +69,7 @@ func (s *state) putOrderInto(p *openProblems, order uint32) {
 		isDue = isDue || r.waitsForStaff()
 	}
 	p.refundsDue.put(order, isDue)
+	p.failedAddresses.put(order, details.MailFailed)
 	delete(p.invoices, order)
 	if s.invoiceDue(o, details) > 0 {
 		if p.invoices == nil {
@@ -93,6 +96,9 @@ func (s *state) problemsOf(e *event) (p openProblems) {
 func (s *state) attentionOf(e *event, nowMs int64) view.Attention {
 	p := &e.problems
 	a := view.Attention{RefundsDue: len(p.refundsDue), Disputes: len(p.disputes), UndeliveredEmails: len(p.stuckEmails)}
+	if !e.isFinished() {
+		a.FailedAddresses = len(p.failedAddresses)
+	}
 	for slot := range p.stuckRefunds {
 		if !s.payments.At(s.effects.At(slot).Payment).refundsWait() { // then it counts as a dispute
 			a.StuckRefunds++

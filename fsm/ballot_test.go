@@ -137,6 +137,11 @@ func (s *shard) mailsFor(reason holdfast.NotificationReason) (mails []holdfast.E
 	return mails
 }
 
+// mailOffer reports the oldest email with this reason as sent.
+func (s *shard) mailOffer(reason holdfast.NotificationReason) {
+	s.must(holdfast.OK, &command.AckEffect{Effect: s.mailsFor(reason)[0].ID, Result: holdfast.EffectDone, Amount: eur(0)})
+}
+
 var rowOfLeft = holdfast.BallotWish{Count: 8, Sections: []string{"left"}} // the hall has two of them
 
 func TestUnpaidSeatsOfABallotGoToTheNextEntries(t *testing.T) {
@@ -157,7 +162,8 @@ func TestUnpaidSeatsOfABallotGoToTheNextEntries(t *testing.T) {
 	s.must(holdfast.OK, &command.LeaveBallot{Buyer: entrant(order[2])})
 	s.must(holdfast.OK, &command.Release{Hold: second.ID, Buyer: entrant(order[1])})
 	equal(t, "the states", s.entryStates(order...), "offered missed withdrawn offered waiting")
-	s.wait(payWithinMs - 400)
+	s.mailOffer(holdfast.NotificationBallotOffer)
+	s.wait(payWithinMs)
 	equal(t, "the states", s.entryStates(order...), "missed missed withdrawn offered offered")
 	if !bytes.Equal(record, s.ballotRecord()) {
 		t.Errorf("the record has changed from\n%s\nto\n%s", record, s.ballotRecord())
@@ -488,17 +494,39 @@ func TestAnOfferLastsUntilItsMailHasLeft(t *testing.T) {
 	s := newBallotShard(t)
 	s.enterMany(1, rowOfLeft)
 	s.decide()
-	fail := func() {
+	report := func(result holdfast.EffectResult) {
 		mail := s.mailsFor(holdfast.NotificationBallotOffer)[0]
-		s.must(holdfast.OK, &command.AckEffect{Effect: mail.ID, Result: holdfast.EffectRetry, Amount: eur(0), ErrorCode: "greeting"})
+		s.must(holdfast.OK, &command.AckEffect{Effect: mail.ID, Result: result, Amount: eur(0), ErrorCode: "450"})
 	}
+	s.wait(2 * payWithinMs)
+	equal(t, "the entry while its email is queued", s.entryStates(1), "offered")
 	for range 6 {
-		fail()
+		report(holdfast.EffectRetry)
 		s.wait(payWithinMs / 2)
 	}
-	equal(t, "the entry while the mail server is down", s.entryStates(1), "offered")
-	s.wait(32_000 + payWithinMs/2)
+	equal(t, "the entry while its email fails", s.entryStates(1), "offered")
+	s.wait(32_000)
+	var offerMs uint32
+	s.m.DueMails(holdfast.MailOffer, 1, func(e holdfast.Effect) bool {
+		offerMs = e.OfferMs
+		return true
+	})
+	equal(t, "the time that the email promises", offerMs, payWithinMs)
+	report(holdfast.EffectDone)
+	s.wait(payWithinMs - 1000)
+	equal(t, "the entry within the time to pay", s.entryStates(1), "offered")
+	s.wait(1000)
 	equal(t, "the entry after the time to pay", s.entryStates(1), "missed")
+}
+
+func TestAnOfferWaitsForItsMailForADay(t *testing.T) {
+	s := newBallotShard(t)
+	s.enterMany(1, rowOfLeft)
+	s.decide()
+	s.m.FastForward(86_000e6, s.m.WallMs())
+	equal(t, "the entry within a day", s.entryStates(1), "offered")
+	s.m.FastForward(1000e6, s.m.WallMs())
+	equal(t, "the entry after a day", s.entryStates(1), "missed")
 }
 
 // The hall has 10 passes and 10 tickets for its only day, which has 6 places.

@@ -41,6 +41,7 @@ func (c *checker) checkBalances() {
 		has := &e.problems
 		c.require(maps.Equal(has.stuckRefunds, want.stuckRefunds) && maps.Equal(has.stuckEmails, want.stuckEmails) &&
 			maps.Equal(has.disputes, want.disputes) && maps.Equal(has.refundsDue, want.refundsDue) &&
+			maps.Equal(has.failedAddresses, want.failedAddresses) &&
 			maps.Equal(has.invoices, want.invoices), RuleIndex, "%s lists the problems %+v, but has %+v", e.id, *has, want)
 	}
 }

@@ -96,6 +96,7 @@ var handlers = byKind(
 	newHandler((*Machine).withdrawOffer, nil),
 	newHandler((*Machine).acceptTicket, nil),
 	newHandler((*Machine).recallTicket, nil),
+	newHandler((*Machine).reportBounce, nil),
 	newHandler((*Machine).giveOutTickets, nil),
 	newHandler((*Machine).returnTicket, nil),
 	newHandler((*Machine).withdrawReturn, nil),

@@ -163,7 +163,7 @@ const takeNoPlace = `extend release begin_payment sell cancel_payment set_price_
 	put_show set_sale put_picture put_codes publish_event postpone_event change_venue cancel_event mail_holders delete_event
 	open_queue join_batch draw start_session advance_queue set_queue leave_queue
 	join_waitlist leave_waitlist claim_offer enter_ballot leave_ballot remind_winners decide_group
-	attach_payment fail_payment dispute report_refunds subscribe retry_effect set_restore_epoch mark_refunded
+	attach_payment fail_payment dispute report_bounce report_refunds subscribe retry_effect set_restore_epoch mark_refunded
 	refund reseat_order mail_order return_order undo_scan give_out_tickets offer_ticket withdraw_offer accept_ticket recall_ticket
 	return_ticket put_person correct_person erase_person move_event hash_state offload_event finish_offload reload_event`
 

@@ -10,7 +10,7 @@ import (
 // expireHolds processes all deadlines up to now, ordered by time and then by id, so that all replicas publish the same
 // changes:
 //
-//   - An open hold expires.
+//   - An open hold expires, unless it is an offer whose email is still queued.
 //   - A hold whose payment is still in progress gets a grace period, in which a payment that was authorised in time can
 //     still buy the seats.
 //   - At the end of the grace period the hold ends.
@@ -24,6 +24,10 @@ func (m *Machine) expireHolds() {
 	for _, slot := range m.expiredSlots {
 		if m.state.pausedAfterRestore {
 			m.setDeadline(slot, now+clockFromMs(suspendedHoldExtensionMs))
+			continue
+		}
+		if m.awaitsItsMail(slot) {
+			m.setDeadline(slot, now+clockFromMs(offerRecheckMs))
 			continue
 		}
 		h := m.state.holds.At(slot)

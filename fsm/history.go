@@ -25,7 +25,7 @@ type historyRecord struct {
 }
 
 func (x *historyRecord) isAboutMail() bool {
-	return x.Kind >= holdfast.HistoryMailRequested && x.Kind <= holdfast.HistoryFriendMailed
+	return x.Kind >= holdfast.HistoryMailRequested && x.Kind <= holdfast.HistoryFriendMailed || x.Kind == holdfast.HistoryMailBounced
 }
 
 // addHistory adds a record to an order's history, with the time and the author. It does nothing if order is 0. It is for

@@ -94,6 +94,7 @@ type Machine struct {
 	orderByProviderPaymentID   container.Index
 	paymentByProviderPaymentID container.Index
 	paymentByAttempt           container.Index // by hold and attempt number
+	offerMails                 container.Index // the effects that email an offer, by hashOffer
 	effectByID                 container.Index
 	promoByCode                container.Index            // by event and promotion code
 	orderByTransfer            container.Index            // by the id of a transfer

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file mails an order again, and changes its address.
+// This file mails an order again, changes its address, and records that the address has failed.
 
 // hasAddress reports whether an order's buyer has given an email address.
 func (m *Machine) hasAddress(o *orderRecord) bool {
@@ -47,10 +47,52 @@ func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 		}
 	}
 	for _, mailed := range append(alsoMailed, order) {
+		m.beginMailRound(mailed)
 		m.addHistory(mailed, historyRecord{Kind: holdfast.HistoryMailRequested})
 		date := m.state.eventOf(m.state.orders.At(mailed))
 		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: mailed, Event: date.index,
 			Reason: m.state.reasonToMailAgain(date, m.state.orders.At(mailed)), State: holdfast.EffectPending})
+	}
+	return holdfast.OK
+}
+
+// beginMailRound clears an order's mark of a failed email, and makes the bounces of its earlier emails stale.
+func (m *Machine) beginMailRound(order uint32) {
+	details := m.editDetails(order)
+	details.MailRound++
+	details.MailFailed = false
+	m.state.eventOf(m.state.orders.At(order)).problems.failedAddresses.put(order, false)
+}
+
+// markMailFailed records that an order's buyer has not got an email. It reports whether that changes the order.
+func (m *Machine) markMailFailed(order uint32) bool {
+	if o := m.state.orders.At(order); !m.hasAddress(o) || m.state.detailsOf(o).MailFailed {
+		return false
+	}
+	m.editDetails(order).MailFailed = true
+	m.state.eventOf(m.state.orders.At(order)).problems.failedAddresses.put(order, true)
+	return true
+}
+
+// isMailToBuyer reports whether an effect is an email to the current address of an order's buyer.
+func (x *effectRecord) isMailToBuyer() bool {
+	isAboutOrder := x.Kind == holdfast.EffectReceipt && x.Order != 0
+	return isAboutOrder && x.Offer.IsZero() && x.Reason != holdfast.NotificationAddressChanged
+}
+
+// reportBounce marks an order whose email has come back. That can happen before the worker reports the email as sent, so a
+// sent email does not clear the mark.
+func (m *Machine) reportBounce(c *command.ReportBounce) holdfast.Outcome {
+	_, hold, outcome := m.findOrder(c.Event, c.Order)
+	if outcome != holdfast.OK {
+		return outcome
+	}
+	order := m.state.holds.At(hold).Order
+	if m.state.detailsOf(m.state.orders.At(order)).MailRound != c.Round {
+		return holdfast.OK
+	}
+	if m.markMailFailed(order) {
+		m.addHistory(order, historyRecord{Kind: holdfast.HistoryMailBounced, Detail: uint8(c.Reason)})
 	}
 	return holdfast.OK
 }

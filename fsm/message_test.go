@@ -122,3 +122,23 @@ func TestMessagesHaveLimitsAndKeepTheirWords(t *testing.T) {
 	s.wait(1)
 	equal(t, "mails", s.words(), "map[Sorry:1]")
 }
+
+func TestTicketsGoBeforeBulkEmailAndAnOutageSpendsNoTries(t *testing.T) {
+	s := newCheckout(t)
+	s.orderBy(1, 0)
+	s.finishEffects()
+	s.must(holdfast.OK, news("Come by tram"))
+	s.orderBy(2, 1)
+	for range effectTriesMax + 1 {
+		var due []holdfast.Effect
+		s.m.DueMessages(holdfast.EffectReceipt, 10, func(e holdfast.Effect) bool {
+			due = append(due, e)
+			return true
+		})
+		equal(t, "due emails", len(due), 2)
+		equal(t, "the first", due[0].Reason, holdfast.NotificationPaid)
+		equal(t, "its tries", due[0].Tries, 0)
+		s.must(holdfast.OK, &command.AckEffect{Effect: due[0].ID, Result: holdfast.EffectPostponed, Amount: eur(0), ErrorCode: "unreachable"})
+	}
+	equal(t, "undelivered emails", s.m.state.attentionOf(s.m.event(theEvent), 0).UndeliveredEmails, 1)
+}

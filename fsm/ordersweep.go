@@ -34,6 +34,13 @@ type orderSweeps [len(sweepReasons)]orderSweep
 
 func (all *orderSweeps) running() bool { return slices.ContainsFunc(all[:], orderSweep.running) }
 
+// refunding reports whether a sweep is running that refunds orders.
+func (all *orderSweeps) refunding() bool {
+	cancelled := slices.Index(sweepReasons[:], holdfast.NotificationEventCancelled)
+	banned := slices.Index(sweepReasons[:], holdfast.NotificationBanned)
+	return all[cancelled].running() || all[banned].running()
+}
+
 // possibleSweeps returns the sweeps that a snapshot stores. Only an event with messages can have the last one.
 func (e *event) possibleSweeps() []orderSweep {
 	if len(e.life.Messages) == 0 {
@@ -62,7 +69,11 @@ func (m *Machine) startOrderSweep(e *event, reason holdfast.NotificationReason, 
 // This work pauses while the event has too many due effects in the outbox. It never pauses for an event without a
 // payment provider, because there may be no worker that executes such an event's effects.
 func (e *event) orderSweepMayContinue() bool {
-	return e.orderSweeps.running() && (e.dueEffectCount < orderSweepBacklogMax || !e.paymentRules.Enabled())
+	backlog := e.dueEffectCount
+	if e.orderSweeps.refunding() { // refunds must not wait for a slow mail server
+		backlog -= e.dueMailCount
+	}
+	return e.orderSweeps.running() && (backlog < orderSweepBacklogMax || !e.paymentRules.Enabled())
 }
 
 // continueOrderSweeps processes the next batch of orders of all running sweeps.

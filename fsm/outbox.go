@@ -62,6 +62,7 @@ func (m *Machine) addEffect(effect effectRecord) uint32 {
 	effect.NotBefore = max(effect.NotBefore, m.state.clock)
 	slot := m.state.effects.Add(effect)
 	m.effectByID.Add(m.hashEffect(effect.ID), slot)
+	m.indexOfferMail(slot)
 	m.state.effectLists.Add(&m.state.events[effect.Event].effects, slot)
 	m.scheduleEffect(slot)
 	if m.output.wantResults {
@@ -81,6 +82,9 @@ func (m *Machine) dropEffect(slot uint32) {
 		m.state.payments.Edit(effect.Payment).Effect = 0
 	}
 	m.effectByID.Remove(m.hashEffect(effect.ID), slot)
+	if effect.isOfferMail() {
+		m.offerMails.Remove(m.hashOffer(effect.Offer), slot)
+	}
 	m.state.effectLists.Remove(&m.state.events[effect.Event].effects, slot)
 	m.state.effects.Remove(slot)
 }
@@ -107,7 +111,7 @@ func (m *Machine) scheduleEffect(slot uint32) {
 		m.delayedEffects.Add(slot, effect.NotBefore)
 	default:
 		m.dueEffects.Add(slot, m.state.effectPriority(effect))
-		m.state.events[effect.Event].dueEffectCount++
+		m.countDue(effect, +1)
 	}
 }
 
@@ -129,7 +133,15 @@ func (m *Machine) unscheduleEffect(slot uint32) {
 		m.delayedEffects.Remove(slot)
 	default:
 		m.dueEffects.Remove(slot, m.state.effectPriority(effect))
-		m.state.events[effect.Event].dueEffectCount--
+		m.countDue(effect, -1)
+	}
+}
+
+func (m *Machine) countDue(effect *effectRecord, change int) {
+	e := m.state.events[effect.Event]
+	e.dueEffectCount += change
+	if effect.Kind == holdfast.EffectReceipt {
+		e.dueMailCount += change
 	}
 }
 
@@ -143,14 +155,14 @@ func (m *Machine) activateDelayedEffects() {
 	for _, slot := range m.activatedEffects {
 		m.delayedEffects.Remove(slot)
 		m.dueEffects.Add(slot, m.state.effectPriority(m.state.effects.At(slot)))
-		m.state.events[m.state.effects.At(slot).Event].dueEffectCount++
+		m.countDue(m.state.effects.At(slot), +1)
 	}
 }
 
 // effectPriority returns the priority of an effect. Status checks of a payment come first, because a buyer is
-// waiting. They are followed by other urgent effects, captures (earliest deadline first), voids, refunds, receipts and
-// notifications. Among equals, the older effect comes first. Each payment account has its own group, so that the
-// backlog of one does not delay the others.
+// waiting. They are followed by other urgent effects, captures (earliest deadline first), voids, refunds, emails (by
+// holdfast.MailPriority) and webhooks. Among equals, the older effect comes first. Each payment account has its own
+// group, so that the backlog of one does not delay the others.
 func (s *state) effectPriority(effect *effectRecord) container.Priority {
 	priority := container.Priority{ID: uint64(effect.ID), Group: messagesGroup}
 	if effect.Payment != 0 {
@@ -159,6 +171,9 @@ func (s *state) effectPriority(effect *effectRecord) container.Priority {
 	switch {
 	case effect.Kind == holdfast.EffectCheckStatus:
 		priority.Class = 0
+	case effect.Kind == holdfast.EffectReceipt:
+		priority.Class = uint8(effect.Kind)
+		priority.At = uint64(effect.Reason.MailPriority())
 	case effect.BlocksSeats:
 		priority.Class = 1
 	case effect.Kind == holdfast.EffectCapture:
@@ -188,7 +203,18 @@ func (m *Machine) retryLater(slot uint32, code string) {
 	effect.State = holdfast.EffectPending
 	effect.NotBefore = m.state.clock + holdfast.Clock(min(backoffMicros<<min(effect.Tries-1, 12), backoffMicrosMax))
 	m.scheduleEffect(slot)
-	m.keepOfferUntilMailed(effect)
+}
+
+// postponeEffect records why an email waits. It stays due, so that it leaves as soon as the mail server is back.
+func (m *Machine) postponeEffect(slot uint32, code string) {
+	switch effect := m.state.effects.At(slot); {
+	case effect.Kind != holdfast.EffectReceipt:
+		m.retryLater(slot, code)
+	case effect.State == holdfast.EffectPending:
+		m.unscheduleEffect(slot)
+		m.state.effects.Edit(slot).setCode(code)
+		m.scheduleEffect(slot)
+	}
 }
 
 // pollEffect schedules the next status check of a refund or direct debit that the provider is still processing. The
@@ -243,6 +269,9 @@ func (m *Machine) deadLetter(slot uint32) {
 		effect.DeadlineMs = m.state.wallMs
 	}
 	m.addMailToHistory(effect, false)
+	if effect.isMailToBuyer() {
+		m.markMailFailed(effect.Order)
+	}
 	m.scheduleEffect(slot)
 }
 
@@ -250,6 +279,12 @@ func (m *Machine) deadLetter(slot uint32) {
 func (m *Machine) requeueEffect(slot uint32) {
 	m.unscheduleEffect(slot)
 	effect := m.state.effects.Edit(slot)
+	if effect.State == holdfast.EffectDeadLettered && effect.isMailToBuyer() {
+		m.beginMailRound(effect.Order)
+	}
+	if effect.Kind == holdfast.EffectReceipt {
+		effect.setCode("") // a code without a try would mean that it is postponed
+	}
 	effect.State = holdfast.EffectPending
 	effect.Tries = 0
 	effect.NotBefore = m.state.clock

@@ -106,20 +106,27 @@ func (m *Machine) DuePayments(account holdfast.PaymentAccount, max int, visit fu
 
 // DueMessages is like DuePayments for one kind of message, EffectReceipt or EffectNotify, of all accounts.
 func (m *Machine) DueMessages(kind holdfast.EffectKind, max int, visit func(holdfast.Effect) bool) {
-	more := true
-	for _, urgent := range []bool{true, false} { // an offer to the waitlist is urgent, because it keeps seats
-		first := m.state.effectPriority(&effectRecord{Kind: kind, BlocksSeats: urgent})
-		left := max
-		m.dueEffects.From(first, func(slot uint32) bool {
-			effect := m.state.effects.At(slot)
-			left--
-			if !more || left < 0 || effect.Payment != 0 || m.state.effectPriority(effect).Class != first.Class {
-				return false
-			}
-			more = effect.Kind != kind || visit(m.state.dueEffectView(slot))
-			return more
-		})
-	}
+	m.dueMessagesFrom(kind, 0, max, visit)
+}
+
+// DueMails is DueMessages for the emails of one priority.
+func (m *Machine) DueMails(priority holdfast.MailPriority, max int, visit func(holdfast.Effect) bool) {
+	m.dueMessagesFrom(holdfast.EffectReceipt, priority, max, func(e holdfast.Effect) bool {
+		return e.Reason.MailPriority() == priority && visit(e)
+	})
+}
+
+func (m *Machine) dueMessagesFrom(kind holdfast.EffectKind, from holdfast.MailPriority, max int, visit func(holdfast.Effect) bool) {
+	m.dueEffects.From(container.Priority{Group: messagesGroup, Class: uint8(kind), At: uint64(from)}, func(slot uint32) bool {
+		effect := m.state.effects.At(slot)
+		max--
+		if max < 0 || effect.Kind != kind {
+			return false
+		}
+		leased := m.state.dueEffectView(slot)
+		_, leased.OfferMs = m.offerOf(effect)
+		return visit(leased)
+	})
 }
 
 // Effects returns up to max outbox tasks with ID >= from, sorted by ID.

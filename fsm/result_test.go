@@ -189,6 +189,7 @@ func examples(hold holdfast.HoldID, order holdfast.OrderID, proof command.Proof)
 		&command.SetRestoreEpoch{RestoreEpoch: 1},
 		&command.PutPerson{Hold: hold, Ciphertext: []byte{1}},
 		&command.ErasePerson{Hold: hold},
+		&command.ReportBounce{Order: order},
 		&command.MailOrder{Order: order},
 		&command.ReseatOrder{Order: order, From: seats, To: []holdfast.SeatIndex{0, 1}},
 		&command.ReturnOrder{Order: order},

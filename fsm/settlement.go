@@ -104,6 +104,8 @@ func (m *Machine) ackEffect(c *command.AckEffect) holdfast.Outcome {
 		m.retryLater(slot, c.ErrorCode)
 	case holdfast.EffectInProgress:
 		m.pollEffect(slot, c.ErrorCode)
+	case holdfast.EffectPostponed:
+		m.postponeEffect(slot, c.ErrorCode)
 	}
 	if effect.Kind == holdfast.EffectRefund {
 		if m.findEffect(c.Effect) != 0 { // a worker may report after its account was disconnected
@@ -128,6 +130,7 @@ func (m *Machine) completeEffect(slot uint32) {
 	}
 	m.dropEffect(slot)
 	m.addMailToHistory(&effect, true)
+	m.restartOffer(&effect)
 	if effect.Payment == 0 {
 		return
 	}

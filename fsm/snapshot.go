@@ -378,6 +378,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 		e.payments = container.List{}
 		e.effects = container.List{}
 		e.dueEffectCount = 0
+		e.dueMailCount = 0
 		e.lostMailCount = 0
 		m.orderSweepRunning = m.orderSweepRunning || e.orderSweeps.running()
 		e.phaseIndex = e.spec.PhaseAt(m.state.wallMs)
@@ -456,11 +457,13 @@ func (m *Machine) rebuildPaymentIndexes() {
 		m.indexPayment(slot)
 	}
 	m.effectByID = container.NewIndex(m.state.effects.Len(), nil)
+	m.offerMails = container.Index{}
 	m.dueEffects = container.PriorityQueue{}
 	m.delayedEffects = container.NewWheel(m.state.clock)
 	m.deadLetterCount = 0
 	for slot, x := range m.state.effects.All() {
 		m.effectByID.Add(m.hashEffect(x.ID), slot)
+		m.indexOfferMail(slot)
 		m.state.effectLists.Add(&m.state.events[x.Event].effects, slot)
 		m.scheduleEffect(slot)
 	}

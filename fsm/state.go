@@ -231,6 +231,8 @@ type orderDetails struct {
 	Cashier       uint16 // who sold the order: see event.cashierNumber
 	Invoiced      bool   // it was sold with an open invoice: see invoiceDue
 	ChangeHolds   uint8  // how often its buyer has held seats for a change
+	MailRound     uint16 // see holdfast.Order; it wraps around
+	MailFailed    bool
 }
 
 // ref returns the provider's id of the order's payment, or the reference of its invoice.
@@ -306,6 +308,7 @@ type event struct {
 	holdCount         uint32     // number of unsold holds; derived from the records
 	letterheadVersion uint32     // the version of spec that nextReceipt has last seen; a cache, which snapshots do not store
 	dueEffectCount    int        // number of the event's effects that are ready to run; derived from state.effects
+	dueMailCount      int        // how many of those are emails
 
 	life        eventLife   // its end, its postponements, and the seats that are kept off sale
 	orderSweeps orderSweeps // progress in processing the orders after a change, such as a cancellation

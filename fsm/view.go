@@ -213,6 +213,8 @@ func (s *state) orderView(slot uint32) holdfast.Order {
 		RemainingMinor: details.RemainingMinor,
 		EventVersion:   e.version,
 		TicketVersion:  details.TicketVersion,
+		MailRound:      details.MailRound,
+		MailFailed:     details.MailFailed,
 		Code:           o.Code,
 		Tickets:        s.ticketViews(o, &details),
 		Entries:        s.entryViews(o, &details),

@@ -350,32 +350,6 @@ func (e *event) offerMsAt(wallMs int64, usualMs uint32) uint32 {
 	return uint32(ms)
 }
 
-// offerMailTriesMax is for how many failed tries of its mail an offer is kept, which is about half a day.
-const offerMailTriesMax = 24
-
-// keepOfferUntilMailed lets the time for an offer begin with the next try of its mail, after one has failed. Otherwise a mail
-// server that is down would cost people their seats. It does nothing for other effects.
-func (m *Machine) keepOfferUntilMailed(mail *effectRecord) {
-	id := mail.Offer
-	b, entry := m.findBallotEntry(id)
-	if mail.Reason == holdfast.NotificationBallotOffer && b != nil {
-		id = id.BallotOffer(b.entries.At(entry).Date)
-	} else if mail.Reason != holdfast.NotificationOffered {
-		return
-	}
-	slot := m.findHold(id)
-	if slot == 0 || m.state.holds.At(slot).State != holdfast.HoldHeld || mail.Tries > offerMailTriesMax {
-		return
-	}
-	h := m.state.holds.At(slot)
-	e := m.state.events[h.Event]
-	usualMs := cmp.Or(e.spec.WaitlistOfferMs, eventspec.WaitlistOfferMsDefault)
-	if b != nil {
-		usualMs = e.spec.Phases[e.spec.PhaseOfBallot(&b.key)].Ballot.PayWithin()
-	}
-	m.setDeadline(slot, max(h.Deadline, m.offerDeadline(e, mail.NotBefore, usualMs)))
-}
-
 // offerDeadline returns when an offer ends whose mail leaves at a time.
 func (m *Machine) offerDeadline(e *event, mailAt holdfast.Clock, usualMs uint32) holdfast.Clock {
 	mailAtMs := m.state.wallMs + m.state.clock.Until(mailAt).Milliseconds()

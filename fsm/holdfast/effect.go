@@ -24,6 +24,8 @@ type Effect struct {
 	// a Text. That of NotificationBanned says how to appeal.
 	Subject string `cbor:",omitzero"`
 	Text    string `cbor:",omitzero"`
+	// OfferMs is set in the leased email of an offer. Its reader has at least this long from when the email is sent.
+	OfferMs uint32 `cbor:",omitzero"`
 
 	// The next fields describe the payment attempt. They help to find the payment at the provider if its id was lost.
 	Attempt       Attempt
@@ -47,3 +49,6 @@ type Effect struct {
 
 // DeadLettered reports whether workers have given up on the effect.
 func (e Effect) DeadLettered() bool { return e.State == EffectDeadLettered }
+
+// Postponed reports whether the effect is an email that waits for a mail server that is down: see EffectPostponed.
+func (e Effect) Postponed() bool { return e.Kind == EffectReceipt && e.Tries == 0 && e.Code != "" }

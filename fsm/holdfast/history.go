@@ -57,13 +57,14 @@ const (
 	HistoryPaymentRecorded  HistoryKind = 28 // money for an invoice has arrived
 	HistoryPaymentCorrected HistoryKind = 29
 	HistoryAddOnsBought     HistoryKind = 30 // in a linked order
+	HistoryMailBounced      HistoryKind = 31 // an email to the buyer came back after the mail server had accepted it
 )
 
 var historyKindNames = []string{"", "booked", "captured", "refund_paid", "refund_retried", "mail_requested",
 	"mail_sent", "mail_failed", "friend_mailed", "address_changed", "details_changed", "erased", "reseated", "offered",
 	"offer_withdrawn", "passed_on", "recalled", "returned", "return_withdrawn", "scanned_in", "scanned_out",
 	"scan_refused", "scan_undone", "exchanged", "replaces", "given_out", "cancelled", "banned",
-	"payment_recorded", "payment_corrected", "add_ons_bought"}
+	"payment_recorded", "payment_corrected", "add_ons_bought", "mail_bounced"}
 
 func (k HistoryKind) String() string { return enumName(historyKindNames, "history_kind_", uint8(k)) }
 

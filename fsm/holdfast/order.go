@@ -67,6 +67,10 @@ type Order struct {
 	// TicketVersion is incremented when the buyer's email address changes. Links and ticket codes with a lower ticket
 	// version are no longer valid.
 	TicketVersion uint16 `cbor:",omitzero"`
+	// MailRound rises when the buyer's address changes or the order is emailed again. MailFailed is true if an email to the
+	// buyer has bounced or was dead-lettered since then.
+	MailRound  uint16 `cbor:",omitzero"`
+	MailFailed bool   `cbor:",omitzero"`
 
 	LogPosition LogPosition `cbor:"-"`
 }

@@ -88,9 +88,12 @@ const (
 	// EffectInProgress: the provider has accepted a refund or a direct debit, but the buyer's bank has not completed it
 	// yet. Check again later.
 	EffectInProgress EffectResult = 4
+	// EffectPostponed: an email was not tried, because the mail server is down. The shard stores the code, counts no try, and
+	// keeps the email due. For other kinds it means EffectRetry.
+	EffectPostponed EffectResult = 5
 )
 
-var effectResultNames = []string{"", "done", "failed", "retry", "in_progress"}
+var effectResultNames = []string{"", "done", "failed", "retry", "in_progress", "postponed"}
 
 func (r EffectResult) String() string { return enumName(effectResultNames, "effect_result_", uint8(r)) }
 

@@ -7,6 +7,8 @@ type Attention struct {
 	Disputes          int `json:"disputes" cbor:",omitzero"`      // that the bank has not decided
 	OverdueInvoices   int `json:"overdue_invoices" cbor:",omitzero"`
 	UndeliveredEmails int `json:"undelivered_emails" cbor:",omitzero"`
+	// FailedAddresses counts the orders in the state email_failed, until the event is over.
+	FailedAddresses int `json:"failed_addresses" cbor:",omitzero"`
 	// AccountMissing is true if buyers could pay, or money must move, and the event's payment account is not connected.
 	AccountMissing bool `json:"account_missing" cbor:",omitzero"`
 }

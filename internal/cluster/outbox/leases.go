@@ -149,7 +149,13 @@ func (l *Leases) LeaseDueEffects(
 		m.DuePayments(holdfast.PaymentAccount{Name: request.Account, Mode: request.Mode}, searchMax, visit)
 	}
 	for _, kind := range request.Kinds { // tickets are mailed however many captures are waiting, and by any worker
-		if isMessage(kind) && len(leased) < room {
+		if kind == holdfast.EffectReceipt && len(request.Mails) > 0 {
+			for _, priority := range request.Mails {
+				if len(leased) < room {
+					m.DueMails(priority, searchMax, visit)
+				}
+			}
+		} else if isMessage(kind) && len(leased) < room {
 			m.DueMessages(kind, searchMax, visit)
 		}
 	}

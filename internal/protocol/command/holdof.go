@@ -13,6 +13,7 @@ func (c *RecordPayment) hold() holdfast.HoldID          { return c.Order.Hold() 
 func (c *MarkRefunded) hold() holdfast.HoldID           { return c.Order.Hold() }
 func (c *CancelInvoice) hold() holdfast.HoldID          { return c.Order.Hold() }
 func (c *Refund) hold() holdfast.HoldID                 { return c.Order.Hold() }
+func (c *ReportBounce) hold() holdfast.HoldID           { return c.Order.Hold() }
 func (c *MailOrder) hold() holdfast.HoldID              { return c.Order.Hold() }
 func (c *ReseatOrder) hold() holdfast.HoldID            { return c.Order.Hold() }
 func (c *ChangeOrder) hold() holdfast.HoldID            { return c.Order.Hold() }

@@ -81,6 +81,7 @@ var table = [256]row{
 	82: define[ReportRefunds]("report_refunds", settlement, priority),
 
 	72: define[AckEffect]("ack_effect", settlement, priority),
+	57: define[ReportBounce]("report_bounce", frontends, 0),
 	93: define[Subscribe]("subscribe", settlement, 0),
 	76: define[RetryEffect]("retry_effect", owners|role.Support, audited|keyed),
 	77: define[SetRestoreEpoch]("set_restore_epoch", role.Operator, audited),

@@ -27,11 +27,20 @@ type AckEffect struct {
 
 func (c *AckEffect) Validate() error {
 	return cmp.Or(
-		inRange("result", c.Result, holdfast.EffectDone, holdfast.EffectInProgress),
+		inRange("result", c.Result, holdfast.EffectDone, holdfast.EffectPostponed),
 		validText("payment", c.Payment, 0, holdfast.PaymentRefBytesMax),
 		validMoney(c.Amount),
 		validText("code", c.ErrorCode, 0, ErrorCodeBytesMax),
 	)
+}
+
+// ReportBounce records that an email to an order's buyer has come back. It changes nothing if the order has no address, is
+// in another round, or is already marked: see holdfast.Order.MailRound.
+type ReportBounce struct {
+	Header `cbor:"-"`
+	Order  holdfast.OrderID            `cbor:"1,keyasint,omitzero"`
+	Round  uint16                      `cbor:"2,keyasint,omitzero"` // the order's MailRound when the email was written
+	Reason holdfast.NotificationReason `cbor:"3,keyasint,omitzero"` // what the email was about
 }
 
 // RetryEffect schedules an immediate retry of an effect that has failed permanently (was dead-lettered).

@@ -268,7 +268,7 @@ func (d *driver) ackEffect(t *dice, h command.Header, e *modelEvent) command.Com
 		ErrorCode: one(t, "code", "", "declined"),
 		Card:      traitOf(holdfast.Card, byte(x.id%5)),
 		Result: one(t, "result", holdfast.EffectDone, holdfast.EffectDone, holdfast.EffectFailed, holdfast.EffectFailed,
-			holdfast.EffectRetry, holdfast.EffectInProgress),
+			holdfast.EffectRetry, holdfast.EffectInProgress, holdfast.EffectPostponed),
 	}
 	if x.kind == holdfast.EffectVoid && c.Result == holdfast.EffectFailed && often(t, "it was captured", 2, 3) {
 		c.Amount.AmountMinor = x.payment.total
@@ -278,6 +278,10 @@ func (d *driver) ackEffect(t *dice, h command.Header, e *modelEvent) command.Com
 		c.Payment = d.drawRef(t, x.payment)
 	}
 	return c
+}
+
+func (d *driver) reportBounce(t *dice, h command.Header, e *modelEvent) command.Command {
+	return &command.ReportBounce{Header: h, Order: d.holdOf(t, e, isOrder).id.Order(), Round: between[uint16](t, "round", 0, 1)}
 }
 
 func (d *driver) retryEffect(t *dice, h command.Header, e *modelEvent) command.Command {

@@ -87,6 +87,7 @@ var generators = []generator{
 	{command.KindFor[command.ReportRefunds](), "orders", 2, (*driver).reportRefunds},
 	{command.KindFor[command.RetryEffect](), "orders", 1, (*driver).retryEffect},
 	{command.KindFor[command.MarkRefunded](), "orders", 1, (*driver).markRefunded},
+	{command.KindFor[command.ReportBounce](), "orders", 1, (*driver).reportBounce},
 	{command.KindFor[command.MailOrder](), "orders", 1, (*driver).mailOrder},
 	{command.KindFor[command.ReseatOrder](), "orders", 2, (*driver).reseatOrder},
 	{command.KindFor[command.StaffHold](), "orders", 2, (*driver).staffChange},

@@ -240,6 +240,11 @@ func (m *model) expireHolds() {
 				m.earliestDeadline = min(m.earliestDeadline, h.deadline)
 				continue
 			}
+			if m.isMailQueued(h) {
+				h.deadline = m.clock.Add(time.Minute)
+				m.earliestDeadline = min(m.earliestDeadline, h.deadline)
+				continue
+			}
 			switch h.state {
 			case holdfast.HoldHeld:
 				m.expire(h)

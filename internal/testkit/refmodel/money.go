@@ -256,6 +256,9 @@ func (m *model) sendInOneEffect(p *modelPayment, refunds []*modelRefund) *modelE
 
 // giveUp dead-letters an effect. The failure of a refund is booked and announced.
 func (m *model) giveUp(x *modelEffect) {
+	if x.mailsBuyer() && !x.dead {
+		x.order.order.mailFailed = x.order.hasAddress()
+	}
 	if isRefund(x) && !x.dead {
 		for _, r := range filter(x.refunds(), func(r *modelRefund) bool { return r.order != nil }) {
 			m.book(r.order.order, holdfast.LedgerRefundFailed, r.AmountMinor)

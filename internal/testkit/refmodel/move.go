@@ -145,6 +145,9 @@ func (m *model) adopt(p *parcel) {
 			if x.payment == nil && !x.dead {
 				x.deadlineMs = p.wallMs
 			}
+			if x.mailsBuyer() && !x.dead {
+				x.order.order.mailFailed = x.order.hasAddress()
+			}
 			x.dead = true
 		}
 	}

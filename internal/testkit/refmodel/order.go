@@ -44,6 +44,9 @@ type modelOrder struct {
 	refunds   []*modelRefund
 	credits   []*modelCredit
 	exchanged int64 // what it has given to the orders that replace its tickets
+
+	mailRound  uint16
+	mailFailed bool
 }
 
 type modelTicket struct {
@@ -168,7 +171,7 @@ func (m *model) paidAgain(h *modelHold, p *modelPayment) {
 	o.state = holdfast.OrderCapturing
 	h.deadline = 0
 	if o.corrections == 0 {
-		o.mail = cmp.Or(p.mail, o.mail)
+		o.setAddress(cmp.Or(p.mail, o.mail))
 	}
 	m.book(o, holdfast.LedgerSale, p.total)
 }
@@ -207,6 +210,29 @@ func (m *model) findOrder(e *modelEvent, id holdfast.OrderID) *modelHold {
 }
 
 func (h *modelHold) hasAddress() bool { return h.order.mail != holdfast.MailHash{} }
+
+func (o *modelOrder) setAddress(mail holdfast.MailHash) {
+	if o.mail != mail && o.mail != (holdfast.MailHash{}) {
+		o.nextMailRound()
+	}
+	o.mail = mail
+}
+
+func (o *modelOrder) nextMailRound() {
+	o.mailRound++
+	o.mailFailed = false
+}
+
+func (m *model) reportBounce(e *modelEvent, c *command.ReportBounce) holdfast.Outcome {
+	h := m.findOrder(e, c.Order)
+	if h == nil {
+		return holdfast.OrderUnknown
+	}
+	if c.Round == h.order.mailRound {
+		h.order.mailFailed = h.hasAddress()
+	}
+	return holdfast.OK
+}
 
 // giveOutTickets changes only the order's history, which the model does not have.
 func (m *model) giveOutTickets(e *modelEvent, c *command.GiveOutTickets) holdfast.Outcome {
@@ -258,7 +284,7 @@ func (m *model) changeAddress(h *modelHold, mail holdfast.MailHash) {
 		h.endOffers(own)
 	}
 	m.callWebhook(h, modelEffect{reason: holdfast.NotificationAddressChanged})
-	o.mail = mail
+	o.setAddress(mail)
 }
 
 func (m *model) mailAgain(h *modelHold) {
@@ -283,6 +309,7 @@ func (m *model) mailAgain(h *modelHold) {
 	case o.state == holdfast.OrderCancelled:
 		reason = holdfast.NotificationCancelled
 	}
+	o.nextMailRound()
 	m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, order: h, reason: reason})
 }
 

@@ -97,8 +97,16 @@ func (m *model) deadLetter(x *modelEffect) {
 	x.dead = true
 }
 
+func (x *modelEffect) mailsBuyer() bool {
+	toOthers := !x.transfer.IsZero() || x.reason == holdfast.NotificationAddressChanged
+	return x.kind == holdfast.EffectReceipt && x.order != nil && !toOthers
+}
+
 // revive makes an effect due now, as if it had never been tried.
 func (m *model) revive(x *modelEffect) {
+	if x.kind == holdfast.EffectReceipt {
+		x.code = ""
+	}
 	x.dead = false
 	x.tries = 0
 	x.notBefore = m.clock
@@ -133,6 +141,10 @@ func (m *model) ackEffect(e *modelEvent, c *command.AckEffect) holdfast.Outcome 
 		m.effectDone(x)
 	case c.Result == holdfast.EffectFailed:
 		m.effectFailed(x, c)
+	case c.Result == holdfast.EffectPostponed && x.kind == holdfast.EffectReceipt:
+		if !x.dead {
+			x.code = c.ErrorCode
+		}
 	case c.Result == holdfast.EffectInProgress && x.canBePolled():
 		x.deadlineMs = cmp.Or(x.deadlineMs, m.wallMs+pollForMs)
 		x.tries = 1
@@ -143,7 +155,6 @@ func (m *model) ackEffect(e *modelEvent, c *command.AckEffect) holdfast.Outcome 
 		x.tries = x.tries + 1
 		x.code = c.ErrorCode
 		m.tryAgain(x, time.Second<<min(x.tries-1, 20), x.tries >= triesMax)
-		m.keepOffer(x)
 	}
 	if isRefund(x) {
 		if e.effect(x.id) != nil {
@@ -168,6 +179,8 @@ func (m *model) effectDone(x *modelEffect) {
 	dropEffect(x)
 	p := x.payment
 	switch x.kind {
+	case holdfast.EffectReceipt:
+		m.offerMailed(x)
 	case holdfast.EffectCapture:
 		m.captured(p, x.amount)
 		m.orderPaid(p.order)
@@ -228,6 +241,9 @@ func (m *model) retryEffect(e *modelEvent, c *command.RetryEffect) holdfast.Outc
 }
 
 func (m *model) retry(x *modelEffect) {
+	if x.mailsBuyer() && x.dead {
+		x.order.order.nextMailRound()
+	}
 	m.revive(x)
 	if isRefund(x) {
 		for _, r := range x.refunds() {

@@ -79,6 +79,7 @@ var possibleOutcomes = map[string]string{
 	"withdraw_offer":   ofEvent + "order_unknown transfer_ended",
 	"accept_ticket":    ofEvent + "order_unknown transfer_ended transfer_not_allowed ticket_not_valid ticket_used",
 	"recall_ticket":    ofTicket + "ticket_used",
+	"report_bounce":    ofEvent + " order_unknown",
 	"give_out_tickets": ofEvent + " order_unknown",
 	"return_ticket":    ofTicket + "return_not_allowed ticket_changed return_too_early ticket_used return_unsellable",
 	"withdraw_return":  ofTicket + "event_paused event_closed buyer_over_limit seat_taken",

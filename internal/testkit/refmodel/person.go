@@ -75,7 +75,7 @@ func (e *modelEvent) eraseMailHash(id holdfast.HoldID) {
 		if h.id != id {
 			continue
 		}
-		h.order.mail = holdfast.MailHash{}
+		h.order.setAddress(holdfast.MailHash{})
 		for _, p := range filter(e.payments, func(p *modelPayment) bool { return p.hold == id }) {
 			p.mail = holdfast.MailHash{}
 		}

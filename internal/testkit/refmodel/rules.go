@@ -50,6 +50,7 @@ var ruleOf = byKind(
 	forEvent((*model).withdrawOffer),
 	forEvent((*model).acceptTicket),
 	forEvent((*model).recallTicket),
+	forEvent((*model).reportBounce),
 	forEvent((*model).giveOutTickets),
 	forEvent((*model).returnTicket),
 	forEvent((*model).withdrawReturn),

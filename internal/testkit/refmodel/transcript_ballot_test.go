@@ -36,6 +36,9 @@ func (s *transcript) parseBallot(h command.Header, verb string, args []string) c
 	case "loser-mailed": // the first such mail
 		x := first(s.model.allEffects(), isMailToLoser)
 		return &command.AckEffect{Header: h, Effect: x.id, Result: holdfast.EffectDone, Amount: x.event.money(0)}
+	case "winner-mailed":
+		x := first(s.model.allEffects(), func(x *modelEffect) bool { return x.reason == holdfast.NotificationBallotOffer })
+		return &command.AckEffect{Header: h, Effect: x.id, Result: holdfast.EffectDone, Amount: x.event.money(0)}
 	case "draw-ballot":
 		c := &command.DrawBallot{Header: h, Secret: holdfast.QueueSecret{1}}
 		for ; len(args) > 1; args = args[2:] {

@@ -305,6 +305,8 @@ func (m *model) orderView(h *modelHold) holdfast.Order {
 		Links:          linksView(h),
 		EventVersion:   h.event.version,
 		TicketVersion:  o.corrections,
+		MailRound:      o.mailRound,
+		MailFailed:     o.mailFailed,
 		ReturnUntil:    holdfast.WallTime(h.returnUntilMs()),
 	}
 	for i, t := range o.tickets {
@@ -513,6 +515,8 @@ func (m *model) dueEffects() []*modelEffect {
 		switch {
 		case x.kind == holdfast.EffectCheckStatus:
 			return -1, 0
+		case x.kind == holdfast.EffectReceipt:
+			return int(x.kind), int64(x.reason.MailPriority())
 		case x.urgent:
 			return 0, 0
 		case x.kind == holdfast.EffectCapture:

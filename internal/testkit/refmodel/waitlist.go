@@ -265,26 +265,42 @@ func (e *modelEvent) mailedOfferTime(mailMs int64, usualMs uint32) time.Duration
 	return ms(usualMs)
 }
 
-// keepOffer gives a buyer the whole time for an offer from the next try of its mail on, for the first 24 tries.
-func (m *model) keepOffer(mail *modelEffect) {
-	h := m.holds[mail.offer]
-	b, x := m.findEntry(mail.offer)
-	switch {
-	case mail.reason == holdfast.NotificationBallotOffer && x != nil && x.offeredOn != nil:
-		h = m.holds[x.id.BallotOffer(x.offeredOn.id)]
-	case mail.reason != holdfast.NotificationOffered:
-		return
+// offeredBy returns the open hold that an email offers, or nil.
+func (m *model) offeredBy(mail *modelEffect) (h *modelHold) {
+	switch mail.reason {
+	case holdfast.NotificationOffered:
+		h = m.holds[mail.offer]
+	case holdfast.NotificationBallotOffer:
+		if _, x := m.findEntry(mail.offer); x != nil && x.offeredOn != nil {
+			h = m.holds[x.id.BallotOffer(x.offeredOn.id)]
+		}
 	}
-	if h == nil || h.state != holdfast.HoldHeld || mail.tries > 24 {
+	if h == nil || h.state != holdfast.HoldHeld {
+		return nil
+	}
+	return h
+}
+
+// isMailQueued reports whether the email of an offer waits, for less than a day and with at most 24 tries.
+func (m *model) isMailQueued(h *modelHold) bool {
+	return h.id.IsMailedOffer() && slices.ContainsFunc(m.allEffects(), func(x *modelEffect) bool {
+		isLate := x.tries > 24 || x.notBefore.Add(24*time.Hour) <= m.clock
+		return m.offeredBy(x) == h && !x.dead && !isLate
+	})
+}
+
+// offerMailed gives a buyer the whole time for an offer from when its email is sent.
+func (m *model) offerMailed(mail *modelEffect) {
+	h := m.offeredBy(mail)
+	if h == nil {
 		return
 	}
 	e := h.event
 	usualMs := cmp.Or(e.spec.WaitlistOfferMs, eventspec.WaitlistOfferMsDefault)
-	if b != nil {
+	if b, _ := m.findEntry(mail.offer); b != nil && e.spec.PhaseOfBallot(&b.key) >= 0 {
 		usualMs = e.spec.Phases[e.spec.PhaseOfBallot(&b.key)].Ballot.PayWithin()
 	}
-	mailMs := m.wallMs + m.clock.Until(mail.notBefore).Milliseconds()
-	h.deadline = max(h.deadline, mail.notBefore.Add(e.mailedOfferTime(mailMs, usualMs)))
+	h.deadline = max(h.deadline, m.clock.Add(e.mailedOfferTime(m.wallMs, usualMs)))
 }
 
 // addOffer is addHold for a buyer who has not asked for the seats just now.

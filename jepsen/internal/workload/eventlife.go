@@ -167,6 +167,7 @@ func (l *life) abandonPayments(p purchase) {
 func (l *life) reseat(p purchase) {
 	from := []holdfast.SeatIndex{1}
 	l.send(holdfast.OK, &command.GiveOutTickets{Order: p.hold.Order()})
+	l.send(holdfast.OK, &command.ReportBounce{Order: p.hold.Order(), Reason: holdfast.NotificationPaid})
 	l.step("subscribe", func(ctx context.Context) error {
 		_, err := conn.Of(l.Client).SubmitToShard(ctx, l.event.Shard, &command.Subscribe{Organization: "without-events"})
 		return err

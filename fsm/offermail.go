@@ -1,0 +1,78 @@
+package fsm
+
+import (
+	"cmp"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/state/container"
+)
+
+// This file lets the time for an offer of the waitlist or of a ballot begin when its email is sent. Otherwise a mail server
+// that is slow or down would cost people their seats.
+
+// An email keeps its offer from expiring until it has been due for offerMailWaitMsMax, or has failed more than
+// offerMailTriesMax times, which takes about half a day.
+const (
+	offerMailWaitMsMax = 86_400_000
+	offerMailTriesMax  = 24
+)
+
+func (x *effectRecord) isOfferMail() bool { return x.Reason.MailPriority() == holdfast.MailOffer }
+
+// hashOffer gives a ballot's entry and its offers on all dates the same hash.
+func (m *Machine) hashOffer(id holdfast.HoldID) uint64 {
+	id = id.BallotOffer(0)
+	return container.Hash(m.hashSeed, id[:])
+}
+
+func (m *Machine) indexOfferMail(slot uint32) {
+	if x := m.state.effects.At(slot); x.isOfferMail() {
+		m.offerMails.Add(m.hashOffer(x.Offer), slot)
+	}
+}
+
+// offerOf returns the slot of the open hold that an effect offers, and how long its reader gets from now. Both are 0 if
+// there is no such hold.
+func (m *Machine) offerOf(mail *effectRecord) (hold, offerMs uint32) {
+	if !mail.isOfferMail() {
+		return 0, 0
+	}
+	id := mail.Offer
+	b, entry := m.findBallotEntry(id)
+	if b != nil {
+		id = id.BallotOffer(b.entries.At(entry).Date)
+	}
+	hold = m.findHold(id)
+	if hold == 0 || m.state.holds.At(hold).State != holdfast.HoldHeld {
+		return 0, 0
+	}
+	e := m.state.events[m.state.holds.At(hold).Event]
+	usualMs := cmp.Or(e.spec.WaitlistOfferMs, eventspec.WaitlistOfferMsDefault)
+	if b != nil && e.spec.PhaseOfBallot(&b.key) >= 0 {
+		usualMs = e.spec.Phases[e.spec.PhaseOfBallot(&b.key)].Ballot.PayWithin()
+	}
+	return hold, e.offerMsAt(m.state.wallMs, usualMs)
+}
+
+// restartOffer gives the reader of an offer's email the whole time from now. It does nothing for other effects.
+func (m *Machine) restartOffer(mail *effectRecord) {
+	if hold, offerMs := m.offerOf(mail); hold != 0 {
+		m.setDeadline(hold, max(m.state.holds.At(hold).Deadline, m.state.clock+clockFromMs(offerMs)))
+	}
+}
+
+// offerRecheckMs is by how much the deadline of an offer moves each time that its email is still queued.
+const offerRecheckMs = 60_000
+
+// awaitsItsMail reports whether a hold is an offer that must not expire, because its email is still queued.
+func (m *Machine) awaitsItsMail(hold uint32) bool {
+	id := m.state.holds.At(hold).ID
+	keepsIt := func(slot uint32) bool {
+		mail := m.state.effects.At(slot)
+		offered, _ := m.offerOf(mail)
+		withinLimits := mail.Tries <= offerMailTriesMax && m.state.clock < mail.NotBefore+clockFromMs(offerMailWaitMsMax)
+		return offered == hold && mail.State == holdfast.EffectPending && withinLimits
+	}
+	return id.IsMailedOffer() && m.offerMails.Find(m.hashOffer(id), keepsIt) != 0
+}
