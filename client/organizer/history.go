@@ -23,7 +23,7 @@ type History struct {
 type HistoryEntry struct {
 	At time.Time `json:"at"`
 	// A kind of the order's ledger, such as sale or refund, or one of captured, refund_paid, refund_retried,
-	// mail_requested, mail_sent, mail_failed, friend_mailed, address_changed, details_changed, erased, reseated, offered,
+	// mail_requested, mail_sent, mail_failed, mail_bounced, friend_mailed, address_changed, details_changed, erased, reseated, offered,
 	// offer_withdrawn, passed_on, recalled, returned, return_withdrawn, moved_out, moved_in, scanned_in, scanned_out,
 	// scan_refused and scan_undone.
 	Kind    string          `json:"kind"`
@@ -33,6 +33,7 @@ type HistoryEntry struct {
 	Mail    string          `json:"mail,omitempty"`    // what a mail was about, such as paid or postponed
 	From    string          `json:"from,omitempty"`    // the old seat
 	To      string          `json:"to,omitempty"`      // the new seat
+	Address string          `json:"address,omitempty"` // that has bounced, unless it was erased or corrected twice since
 	Door    string          `json:"door,omitempty"`
 	// The user, API key or program that made the change, as in the audit log. Without one it was the buyer, a door, the
 	// payment provider or holdfast itself.

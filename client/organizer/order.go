@@ -46,6 +46,8 @@ type Order struct {
 	Contact string   `json:"contact,omitempty"`
 	Answers []Answer `json:"answers,omitempty"`
 	Billing *Billing `json:"billing,omitempty"` // if an invoice was asked for
+	// An email to this address has bounced or was given up. Correcting the address or sending the tickets again clears it.
+	EmailFailed bool `json:"email_failed,omitempty"`
 
 	Kind    string           `json:"kind"`
 	Cashier string           `json:"cashier,omitempty"` // who sold it at the box office

@@ -53,6 +53,21 @@ type ProfileUpdate struct {
 	RemoveLogo bool   `json:"remove_logo,omitempty" cli:"-"`
 }
 
+// SendTestEmail sends an email with the organization's look to the person who calls it, and succeeds also if that fails. A
+// person gets three at once, and then one in ten minutes.
+var SendTestEmail = define[None, TestEmail](Row{Name: "sendTestEmail", Route: "POST /profile/test-email",
+	Roles: Owners, Command: "profile test-email",
+	Summary: "Send a test email to yourself",
+	Args:    "ORGANIZATION",
+	Help:    `It needs "holdfast login". An operator can use "holdfast settings check --send-to".`,
+})
+
+// TestEmail is the result of a test.
+type TestEmail struct {
+	Sent    bool   `json:"sent"`              // the mail server has accepted it
+	Problem string `json:"problem,omitempty"` // why it was not sent
+}
+
 // ListTranslations lists the organizer's own texts with their translations into a language.
 var ListTranslations = define[TranslationsRequest, Translations](Row{Name: "listTranslations",
 	Route: "GET /translations/{language}", Roles: Owners, Command: "translation list",

@@ -42,7 +42,7 @@ type StatementDate struct {
 var ListAttention = define[None, AttentionList](Row{Name: "listAttention", Route: "GET /attention",
 	Roles: FigureReaders, Command: "event attention",
 	Summary: "List the events with stuck refunds, disputes, overdue invoices, undelivered email or no payment account",
-	Columns: "name stuck_refunds refunds_due disputes overdue_invoices undelivered_emails account_missing",
+	Columns: "name stuck_refunds refunds_due disputes overdue_invoices undelivered_emails failed_addresses account_missing",
 })
 
 // AttentionList has the newest events first, and at most 100.

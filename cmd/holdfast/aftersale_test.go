@@ -48,10 +48,18 @@ type mailingShop struct {
 
 func newMailingShop(t *testing.T, places int, changes ...func(*sandbox.Config)) *mailingShop {
 	startsProcesses(t)
+	mails := mailtest.New(t)
+	s := newShopWithMailServer(t, places, fmt.Sprintf("host: %s\nport: %d", mails.Host, mails.Port), changes...)
+	s.mails = mails
+	return s
+}
+
+// newShopWithMailServer takes the lines of the section smtp that name the server.
+func newShopWithMailServer(t *testing.T, places int, server string, changes ...func(*sandbox.Config)) *mailingShop {
 	// A pool can have connections that it has never used. The sandbox closes those after 10 s, and a payment that is sent
 	// on one at that moment is not repeated, so the pool must close them first.
 	pool := &http.Transport{MaxIdleConnsPerHost: 64, IdleConnTimeout: 2 * time.Second}
-	s := &mailingShop{shell: &shell{t: t}, dir: t.TempDir(), mails: mailtest.New(t), http: &http.Client{Transport: pool}}
+	s := &mailingShop{shell: &shell{t: t}, dir: t.TempDir(), http: &http.Client{Transport: pool}}
 	s.local, s.client = startCluster(t, localcluster.Config{Dir: s.dir, Nodes: 1})
 	t.Cleanup(s.http.CloseIdleConnections)
 	s.endpoints = strings.Join(s.local.Endpoints(), ",")
@@ -61,8 +69,7 @@ currency: eur
 checkout: {mode: test, account: %s}
 tiers: [{name: all, price: 20}]
 sections: [{name: Floor, tier: all, capacity: %d}]`, dated, localcluster.ShopAccount, places))
-	mail := writeFile(t, s.dir, "mail.yaml",
-		fmt.Sprintf("host: %s\nport: %d\ntls: none\nfrom: shop@example.org", s.mails.Host, s.mails.Port))
+	mail := writeFile(t, s.dir, "mail.yaml", server+"\ntls: none\nfrom: shop@example.org")
 	s.must("event", "apply", "-f", event)
 	s.must("event", "open", "gig")
 	bank := localcluster.SandboxConfig(1, 0)

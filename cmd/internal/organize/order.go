@@ -77,6 +77,9 @@ func drawOrder(w io.Writer, o organizer.Order) {
 	console.Row(w, "code", o.Code)
 	console.Row(w, "event", o.Event)
 	console.Row(w, "buyer", o.Buyer)
+	if o.EmailFailed {
+		console.Row(w, "warning", "an email to the buyer was not delivered")
+	}
 	for _, row := range [][2]string{{"name", o.Name}, {"mail", o.Mail}, {"page", o.URL}, {"cashier", o.Cashier}} {
 		if row[1] != "" {
 			console.Row(w, row[0], row[1])

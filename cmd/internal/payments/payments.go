@@ -161,7 +161,7 @@ func (n *effectCounts) add(e holdfast.Effect) {
 	switch {
 	case e.DeadLettered():
 		n.DeadLettered++
-	case e.Tries > 0:
+	case e.Tries > 0 || e.Postponed():
 		n.Retrying++
 		n.Pending++
 	default:

@@ -232,6 +232,7 @@ func (f *frontendFlags) openMailSender(cmd *cobra.Command) (mail.Sender, error) 
 	case err != nil:
 		return nil, err
 	case mode == mail.ModeSMTP:
+		sender = mail.NewPacer(sender.(mail.Server), f.Dependencies)
 		f.Mail = sender
 	case f.provider.Name != paymentsNone || f.sections.Notify != nil:
 		f.Logger.Warn(
@@ -268,6 +269,7 @@ func (f *frontendFlags) effectHandlers(
 			return f.PublicURL + f.Secret.OrderPath(event, order, ticketVersion)
 		},
 		FriendLinks: f.Secret,
+		BounceKeys:  f.Secret.BounceKeys,
 		PublicURL:   f.PublicURL,
 		OfferLink: func(event holdfast.EventRef, offer holdfast.HoldID) string {
 			return f.PublicURL + f.Secret.OfferPath(event, offer)

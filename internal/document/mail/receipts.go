@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/receipt"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
+	"github.com/holdfast-db/holdfast/internal/web/mac"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -33,6 +34,8 @@ type ReceiptsConfig struct {
 	// FriendLinks makes the links for people to whom tickets are passed on, below PublicURL. If nil, they get no mails.
 	FriendLinks FriendLinks
 	PublicURL   string
+	// BounceKeys sign the Origin of each email to a buyer. If nil, bounces cannot be traced to their orders.
+	BounceKeys func() mac.Keys
 	// Signer signs the tickets that are attached. If nil, none are.
 	Signer  *ticketcode.Signer
 	Printer *ticket.Printer // nil means one of its own
@@ -68,9 +71,26 @@ func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notificat
 	if r.cfg.Sender == (noSender{}) {
 		return nil // without reading the order or decrypting the buyer's data
 	}
+	compose := func() (*Message, error) { return r.message(ctx, notification) }
+	if pacer, ok := r.cfg.Sender.(*Pacer); ok {
+		return pacer.send(ctx, notification.Reason.MailPriority(), compose)
+	}
+	message, err := compose()
+	if message == nil {
+		return err
+	}
+	return r.cfg.Sender.Deliver(ctx, *message)
+}
+
+// message reads and renders the email of a notification. It returns nil if none is to be sent.
+func (r *Receipts) message(ctx context.Context, notification ordersummary.Notification) (*Message, error) {
 	data, err := r.readMessageData(ctx, notification)
 	if err != nil || data == nil {
-		return err
+		return nil, err
+	}
+	// The shard restarts an offer when its email is sent.
+	if ends := time.Now().Add(time.Duration(notification.OfferMs) * time.Millisecond); notification.OfferMs > 0 && ends.After(data.offerEnds) {
+		data.offerEnds = ends
 	}
 	recipient := cmp.Or(notification.Transfer.Hold(), notification.Order.Hold())
 	to, found, err := r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, notification.Event, recipient)
@@ -81,18 +101,18 @@ func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notificat
 	case err == nil && (!found || to.Mail.IsZero()):
 		r.cfg.Logger.Debug("no receipt: the buyer gave no address, or it was erased", "order",
 			notification.Order.String())
-		return nil
+		return nil, nil
 	case errors.Is(err, holdfast.Internal):
 		r.cfg.Logger.Error("a buyer's address cannot be decrypted; no receipt was sent", "order",
 			notification.Order.String(), "error", err)
-		return permanentError("unreadable",
+		return nil, permanentError("unreadable",
 			"the buyer's address cannot be decrypted: check the master keys of this frontend")
 	case err != nil:
-		return err
+		return nil, err
 	}
 	language := cmp.Or(locale.Find(to.Language), r.cfg.Locale, locale.English)
 	if data.brand, err = r.cfg.Brands.Of(ctx, data.Spec.Organization); err != nil {
-		return err
+		return nil, err
 	}
 	data.Summary = data.WithTexts(data.brand.Spec(language, data.Spec))
 	compose := r.composeForBuyer
@@ -101,16 +121,23 @@ func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notificat
 	}
 	message, ok, err := compose(ctx, notification, data, to, language)
 	if err != nil || !ok {
-		return err
+		return nil, err
 	}
 	message.To = to
 	message.ID = messageID(notification)
-	if err := r.cfg.Sender.Deliver(ctx, message); err != nil {
-		return err
+	message.BounceToken = r.bounceToken(notification, data)
+	return &message, nil
+}
+
+// bounceToken returns "" unless an email goes to the current address of an order's buyer.
+func (r *Receipts) bounceToken(n ordersummary.Notification, data *messageData) string {
+	order, _ := data.Source()
+	toOthers := !n.Transfer.IsZero() || n.Reason == holdfast.NotificationAddressChanged
+	if r.cfg.BounceKeys == nil || toOthers || order.MailHash == (holdfast.MailHash{}) {
+		return ""
 	}
-	r.cfg.Logger.Debug("receipt sent", "order", notification.Order.String(), "topic", notification.Reason.String(),
-		"message", message.ID)
-	return nil
+	origin := Origin{Order: n.Order, Round: order.MailRound, Reason: n.Reason, SentUnix: uint32(time.Now().Unix())}
+	return origin.Token(r.cfg.BounceKeys())
 }
 
 // composeForBuyer renders the mail to an order's buyer. ok is false if this kind of notification has no mail.

@@ -7,9 +7,11 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"net"
+	"net/textproto"
 	"os"
+	"regexp"
+	"strconv"
 	"strings"
 	"time"
 
@@ -44,6 +46,9 @@ type Config struct {
 	From    string        `yaml:"from"` // such as Tickets <tickets@example.org>
 	ReplyTo string        `yaml:"reply_to"`
 	Timeout time.Duration `yaml:"timeout"` // per message; default 10 s
+
+	// ReturnPath is the envelope sender, which gets the bounces. The default is the address of From.
+	ReturnPath string `yaml:"return_path"`
 }
 
 // PasswordEnv is the environment variable with the password, used if there is no PasswordFile.
@@ -69,10 +74,11 @@ func ReadConfig(path string) (c Config, err error) {
 
 // SMTP sends messages through a mail server. It is safe for concurrent use, and opens a connection for each message.
 type SMTP struct {
-	client  *gomail.Client
-	from    envelope.Party
-	replyTo envelope.Party // zero means none
-	timeout time.Duration
+	client     *gomail.Client
+	from       envelope.Party
+	replyTo    envelope.Party // zero means none
+	returnPath envelope.Party
+	timeout    time.Duration
 }
 
 // NewSMTP validates the configuration and returns a sender. It does not connect yet.
@@ -86,6 +92,9 @@ func NewSMTP(c Config) (*SMTP, error) {
 		if s.replyTo, err = envelope.ParseParty(c.ReplyTo); err != nil {
 			return nil, badConfig("reply_to", "must be an email address")
 		}
+	}
+	if s.returnPath, err = envelope.ParseParty(cmp.Or(c.ReturnPath, c.From)); err != nil {
+		return nil, badConfig("return_path", "must be an email address")
 	}
 	options, err := c.options(s.timeout)
 	if err != nil {
@@ -174,6 +183,10 @@ func (s *SMTP) Deliver(ctx context.Context, message Message) error {
 	from := envelope.Party{Name: cmp.Or(oneLine(message.FromName), s.from.Name), Address: s.from.Address}
 	to := envelope.Party{Name: message.To.Name, Address: message.To.Mail}
 	m := envelope.New(from, to, cmp.Or(envelope.Party{Address: message.ReplyTo}, s.replyTo))
+	envelope.SetReturnPath(m, s.returnPath.Address)
+	if message.BounceToken != "" {
+		m.SetGenHeader(bounceHeader, message.BounceToken)
+	}
 	m.Subject(message.Subject)
 	m.SetDate()
 	m.SetGenHeader("Auto-Submitted", "auto-generated") // RFC 3834: prevents automatic replies
@@ -236,30 +249,70 @@ func isPermanent(code int, enhanced string) bool {
 	return false
 }
 
+// scope says what a failure tells about other emails.
+type scope uint8
+
+const (
+	ofMessage   scope = iota // nothing: the server works
+	ofEither                 // the server knew the recipient, and has not said whether that is the cause
+	ofRateLimit              // the server asks for all emails to be sent later
+	ofOutage                 // the server takes no email
+)
+
+// scopedError is a *payment.Error with a scope other than ofMessage.
+type scopedError struct {
+	error
+	scope scope
+}
+
+func (e scopedError) Unwrap() error { return e.error }
+
+func scopeOf(err error) scope {
+	scoped, _ := errors.AsType[scopedError](err)
+	return scoped.scope
+}
+
 // classifyError returns an error with only the SMTP status code, because the response text may contain the recipient's
-// address.
+// address. A failure is the server's for certain only if it comes before the recipient is named.
 func classifyError(err error) error {
 	var failure *gomail.SendError
 	var netErr net.Error
+	var reply *textproto.Error
 	switch {
 	case errors.As(err, &failure):
-		code := fmt.Sprintf("%d", failure.ErrorCode())
-		if enhanced := failure.EnhancedStatusCode(); enhanced != "" {
-			code += " " + enhanced
-		}
-		switch failure.Reason {
-		case gomail.ErrSMTPRcptTo, gomail.ErrSMTPData, gomail.ErrSMTPDataClose:
-			if isPermanent(failure.ErrorCode(), failure.EnhancedStatusCode()) {
-				return permanentError(code, "the mail server rejected the message for good: check the address")
-			}
-		case gomail.ErrGetRcpts, gomail.ErrGetSender:
-			return permanentError("address", "the sender or recipient is not a valid address")
-		}
-		return temporaryError(code, "the mail server did not accept the message; it is sent again later")
+		return classifyRefusal(failure)
 	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &netErr) && netErr.Timeout():
-		return temporaryError("timeout", "the mail server did not respond in time")
+		return scopedError{temporaryError("timeout", "the mail server did not respond in time"), ofOutage}
 	case errors.As(err, &netErr):
-		return temporaryError("unreachable", "the mail server is unreachable")
+		return scopedError{temporaryError("unreachable", "the mail server is unreachable"), ofOutage}
+	case errors.As(err, &reply) && reply.Code == 421:
+		return scopedError{temporaryError("421", "the mail server takes no more connections now"), ofRateLimit}
 	}
-	return temporaryError("greeting", "the mail server refused the connection: check TLS, user name and password")
+	return scopedError{temporaryError("greeting", "the mail server refused the connection: check TLS, user name and password"), ofOutage}
 }
+
+func classifyRefusal(failure *gomail.SendError) error {
+	enhanced := failure.EnhancedStatusCode()
+	code := strings.TrimSpace(strconv.Itoa(failure.ErrorCode()) + " " + enhanced)
+	later := temporaryError(code, "the mail server did not accept the message")
+	switch failure.Reason {
+	case gomail.ErrGetRcpts, gomail.ErrGetSender:
+		return permanentError("address", "the sender or recipient is not a valid address")
+	case gomail.ErrConnCheck, gomail.ErrSMTPMailFrom:
+		if failure.ErrorCode()/100 == 4 && !strings.HasPrefix(enhanced, "4.3.") { // 4.3 is a fault, such as a full disk
+			return scopedError{later, ofRateLimit}
+		}
+		return scopedError{later, ofOutage}
+	case gomail.ErrSMTPRcptTo, gomail.ErrSMTPData, gomail.ErrSMTPDataClose:
+		if isPermanent(failure.ErrorCode(), enhanced) {
+			return permanentError(code, "the mail server rejected the message for good: check the address")
+		}
+	}
+	if aboutRecipient.MatchString(enhanced) {
+		return later
+	}
+	return scopedError{later, ofEither}
+}
+
+// aboutRecipient matches the statuses of RFC 3463 for the recipient's address and mailbox.
+var aboutRecipient = regexp.MustCompile(`^[45]\.(1\.[0-6]|2\.\d+)$`)

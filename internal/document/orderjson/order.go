@@ -68,6 +68,7 @@ func Order(o *holdfast.Order, buyer person.Person, holders map[holdfast.Transfer
 		Name:          buyer.Name,
 		Mail:          buyer.Mail.String(),
 		Kind:          saleKindNames[o.SoldAs()],
+		EmailFailed:   o.MailFailed,
 		Cashier:       apikey.AuthorLabel(o.Cashier),
 		Payment:       o.Payment,
 		Attempt:       o.Attempt,

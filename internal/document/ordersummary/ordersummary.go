@@ -261,13 +261,14 @@ type Notification struct {
 	Transfer holdfast.TransferID
 	// Subject and Text are the organizer's own words: see holdfast.Effect.
 	Subject, Text string
+	OfferMs       uint32 // see holdfast.Effect
 }
 
 // NotificationFor returns the notification that an effect (a task in the shard's outbox) asks for. The effect must be
 // of kind EffectReceipt or EffectNotify.
 func NotificationFor(e holdfast.Effect) Notification {
 	return Notification{Effect: e.ID, Event: e.Event, Order: e.Hold.Order(), Reason: e.Reason, Tickets: e.Tickets,
-		Amount: e.Amount, Refund: e.Refund, Transfer: e.Transfer, Subject: e.Subject, Text: e.Text}
+		Amount: e.Amount, Refund: e.Refund, Transfer: e.Transfer, Subject: e.Subject, Text: e.Text, OfferMs: e.OfferMs}
 }
 
 // Hash returns an id for the notification: a hash truncated to size bytes, in hex. It is the same for every delivery

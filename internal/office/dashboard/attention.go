@@ -44,6 +44,7 @@ func (req *request) readAttention(user holdfast.User) (all []eventProblems, _ er
 		add(e.Disputes, "dispute", "disputes", "")
 		add(e.OverdueInvoices, "overdue invoice", "overdue invoices", "invoice_open")
 		add(e.UndeliveredEmails, "undelivered email", "undelivered emails", "")
+		add(e.FailedAddresses, "failed email address", "failed email addresses", "email_failed")
 		all = append(all, row)
 	}
 	return all, err

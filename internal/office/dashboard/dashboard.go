@@ -110,6 +110,7 @@ func (d *Dashboard) routes() []route {
 		{"GET " + venuesPath + "/plan", owners, ofOrganization(d.savedPlanPage)},
 		{"POST " + venuesPath + "/plan", owners, ofOrganization(d.savedPlanPage)},
 		{"GET /organization/mail", owners, ofOrganization(d.sampleMail)},
+		{"POST /organization/mail", owners, ofOrganization(d.sendTestEmail)},
 		{"GET /organization/translations", owners, ofOrganization(d.translationsPage)},
 		{"POST /organization/translations", owners, ofOrganization(d.translationsPage)},
 		{"GET /organization/payments", owners, ofOrganization(d.paymentsPage)},

@@ -144,6 +144,18 @@ func (d *Dashboard) sampleMail(req *request) error {
 	return req.showMail(message)
 }
 
+func (d *Dashboard) sendTestEmail(req *request) error {
+	test, err := organizer.SendTestEmail.Call(req.Context(), req.caller(), organizer.None{})
+	if err != nil {
+		return err
+	}
+	result := notice{Text: "The test email was sent to your address. Look for it, also among the spam."}
+	if !test.Sent {
+		result = notice{Text: "The test email was not sent: " + test.Problem + ".", Failed: true}
+	}
+	return req.redirectTo(req.Settings("/organization"), result)
+}
+
 // showMail sends the HTML form of a mail, which may be shown in a frame.
 func (req *request) showMail(m mail.Message) error {
 	req.w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; img-src 'self' "+

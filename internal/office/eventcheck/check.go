@@ -273,7 +273,7 @@ func checkPrinting(ctx context.Context, c *client.Client, s *eventspec.Spec) str
 // MailServer checks that the mail server is reachable and accepts the password.
 func MailServer(ctx context.Context, sender mail.Sender) Result {
 	r := Result{Check: "mail server"}
-	if server, ok := sender.(*mail.SMTP); ok {
+	if server, ok := sender.(mail.Server); ok {
 		r.Problem = errorText(server.Probe(ctx))
 	} else {
 		r.Skipped = true
@@ -297,7 +297,7 @@ func checkFailedMails(ctx context.Context, c *client.Client, e *view.Event) Resu
 		case err != nil:
 			r.Problem = fmt.Sprintf("it is not known whether mails are sent: %v", err)
 			return r
-		case effect.Kind == holdfast.EffectReceipt && (effect.DeadLettered() || effect.Tries > 1):
+		case effect.Kind == holdfast.EffectReceipt && (effect.DeadLettered() || effect.Tries > 1 || effect.Postponed()):
 			failed = failed + 1
 			code = effect.Code
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 func init() { handle(organizer.GetOrderHistory, getOrderHistory) }
@@ -21,7 +22,7 @@ func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, er
 		return out, err
 	}
 	entries, err := conn.Ask(c, c.Client, c.Event.EventRef, query.OrderHistory, query.OrderRequest{Order: o.ID})
-	for _, x := range entries {
+	for i, x := range entries {
 		entry := organizer.HistoryEntry{
 			At:     x.At.UTC(),
 			Kind:   x.Kind.String(),
@@ -32,6 +33,10 @@ func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, er
 			entry.Kind = x.Ledger.String()
 		}
 		entry.Text = cmp.Or(historyTexts[entry.Kind], strings.ReplaceAll(entry.Kind, "_", " "))
+		if x.Kind == holdfast.HistoryMailBounced {
+			entry.Address = addressBefore(entries[i:], o.Person)
+			entry.Text = fmt.Sprintf("Email to %s bounced", cmp.Or(entry.Address, "the buyer"))
+		}
 		switch {
 		case x.Mail != 0:
 			entry.Mail = x.Mail.String()
@@ -51,6 +56,17 @@ func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, er
 		out.Items = append(out.Items, entry)
 	}
 	return out, err
+}
+
+// addressBefore returns the address that a buyer had before the latest entries of a history, or "" if it is not stored.
+func addressBefore(latest []holdfast.HistoryEntry, buyer person.Person) string {
+	addresses := []string{buyer.Mail.String(), buyer.PreviousMail.String(), ""}
+	for _, x := range latest {
+		if x.Kind == holdfast.HistoryAddressChanged && len(addresses) > 1 {
+			addresses = addresses[1:]
+		}
+	}
+	return addresses[0]
 }
 
 // historyTexts has the words for each organizer.HistoryEntry.Kind.

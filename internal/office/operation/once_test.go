@@ -323,6 +323,7 @@ var withoutKey = []*organizer.Row{organizer.EraseBuyer.Row, organizer.CreateEven
 	organizer.ConfirmPaymentAccount.Row, // see TestAFormerOwnersAccountTakesNoNewEvents
 	organizer.RemindWinners.Row,         // see TestStaffExcludeEntriesAndLookAfterTheWinners
 	organizer.RunPaymentSelftest.Row,    // a repeat is another test
+	organizer.SendTestEmail.Row,         // it changes nothing
 	organizer.Redeliver.Row}             // the receiver knows a repeat by its id
 
 func TestChangesWithoutAKeyCanBeRepeated(t *testing.T) {

@@ -61,6 +61,8 @@ type Config struct {
 	SendsNoMail bool
 	// MailInvitation tells a person of an invitation. It returns why it could not, or "". It may be nil.
 	MailInvitation func(ctx context.Context, organization string, i organizer.Invitation) string
+	// MailTest sends a test email to a user. It returns why it could not, or "". It may be nil.
+	MailTest func(ctx context.Context, to holdfast.User) string
 	// MailAboutAccount asks an owner about a payment account whose maker has left. It does not wait, and may be nil.
 	MailAboutAccount func(ctx context.Context, owner holdfast.User, account organizer.PaymentAccount)
 }

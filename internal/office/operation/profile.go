@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/input/photo"
+	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -27,6 +28,7 @@ import (
 
 func init() {
 	handleOrganization(organizer.GetProfile, showProfile)
+	handle(organizer.SendTestEmail, sendTestEmail)
 	handleOrganization(organizer.UpdateProfile, updateProfile)
 	handleOrganization(organizer.ListTranslations, listTranslations)
 	handleOrganization(organizer.UpdateTranslations, updateTranslations)
@@ -267,4 +269,12 @@ func updateTranslations(c *Call, in *organizer.TranslationsUpdate) (none organiz
 func isAddress(text string) bool {
 	return (strings.HasPrefix(text, "https://") || strings.HasPrefix(text, "http://")) &&
 		!strings.ContainsFunc(text, unicode.IsSpace)
+}
+
+func sendTestEmail(c *Call, _ *organizer.None) (organizer.TestEmail, error) {
+	if c.MailTest == nil || apikey.Is(c.User.Mail) {
+		return organizer.TestEmail{Problem: "only a person who has signed in has an address"}, nil
+	}
+	problem := c.MailTest(c, c.User)
+	return organizer.TestEmail{Sent: problem == "", Problem: problem}, nil
 }

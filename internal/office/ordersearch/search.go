@@ -368,6 +368,9 @@ func equalNonZero[T ~[16]byte](a, b T) bool { return a == b && a != T{} }
 
 // IsInState reports whether an order is in one of organizer.OrderStates. An empty state matches all orders.
 func IsInState(o *report.Order, state string) bool {
+	if state == "email_failed" {
+		return o.MailFailed
+	}
 	return state == "" || state == o.State.String() || state == o.Status.String()
 }
 

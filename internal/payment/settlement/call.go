@@ -20,8 +20,8 @@ const (
 	postponeAfter = 3 * time.Second
 )
 
-// errPostponed means that an effect was not begun, because more urgent calls use up the rate limit. That is no failure
-// and does not count as a try: the effect is leased again.
+// errPostponed means that an effect was not begun, because more urgent calls use up the rate limit, or the mail
+// server is busy or down. That is no failure and does not count as a try: the effect is leased again.
 var errPostponed = errors.New("the provider's rate limit is spent on more urgent calls")
 
 // CallProvider makes one request to the payment provider through the given function. It waits for the rate limit,

@@ -44,6 +44,9 @@ func (x *Executor) Execute(ctx context.Context, effect holdfast.Effect, cluster 
 		return fmt.Errorf("this worker does not handle effects of kind %s", effect.Kind)
 	}
 	err := handler(ctx, effect)
+	if postponed, ok := errors.AsType[*payment.Postponed](err); ok {
+		return x.postpone(ctx, effect, postponed.Outage)
+	}
 	switch {
 	case err == nil:
 		return x.ackDone(ctx, effect, ackDetails{})
@@ -51,6 +54,15 @@ func (x *Executor) Execute(ctx context.Context, effect holdfast.Effect, cluster 
 		return x.ackRetry(ctx, effect, err)
 	}
 	return x.ackFailed(ctx, effect, ackDetails{}, errorCode(err))
+}
+
+// postpone gives an email back without a try. It tells the shard of an outage once, so that operators see why the email waits.
+func (x *Executor) postpone(ctx context.Context, effect holdfast.Effect, outage error) error {
+	if outage == nil || errorCode(outage) == effect.Code {
+		return errPostponed
+	}
+	err := x.ack(ctx, effect, client.EffectReport{Result: holdfast.EffectPostponed, Code: errorCode(outage)})
+	return cmp.Or(err, errPostponed)
 }
 
 // checkAtDeadline executes EffectCheckStatus: it checks a payment's status when the buyer's time to pay has run out. If

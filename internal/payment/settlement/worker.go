@@ -290,12 +290,13 @@ func (w *Worker) Close() { w.limiter.Close() }
 type externalService struct {
 	workerName string // worker name sent in this service's lease requests
 	kinds      []holdfast.EffectKind
+	mails      []holdfast.MailPriority // for holdfast.EffectReceipt
 	isProvider bool
 	slots      chan struct{} // semaphore that limits the effects running concurrently
 }
 
 // splitByService groups the effect kinds by the external service that they need: one group for the payment provider,
-// and one for each configured handler.
+// and one for each configured handler. Offers and bulk email have one more, so that they never take the slots of tickets.
 func (w *Worker) splitByService() []externalService {
 	var all []externalService
 	if w.cfg.Provider != nil {
@@ -303,7 +304,13 @@ func (w *Worker) splitByService() []externalService {
 			holdfast.EffectCheckStatus, holdfast.EffectCapture, holdfast.EffectVoid, holdfast.EffectRefund}})
 	}
 	for _, kind := range slices.Sorted(maps.Keys(w.cfg.Handlers)) {
-		all = append(all, externalService{workerName: w.name + "/" + kind.String(), kinds: []holdfast.EffectKind{kind}})
+		service := externalService{workerName: w.name + "/" + kind.String(), kinds: []holdfast.EffectKind{kind}}
+		if kind == holdfast.EffectReceipt {
+			service.mails = []holdfast.MailPriority{holdfast.MailTransactional}
+			all = append(all, externalService{workerName: service.workerName + "/bulk", kinds: service.kinds,
+				mails: []holdfast.MailPriority{holdfast.MailOffer, holdfast.MailBulk}})
+		}
+		all = append(all, service)
 	}
 	for i := range all {
 		all[i].slots = make(chan struct{}, w.cfg.ConcurrentEffectsMax)
@@ -490,7 +497,7 @@ func (w *Worker) lease(
 	}()
 	w.stats.LeaseRequests.Add(1)
 	lease, err := Lease(pollCtx, w.cfg.Client, query.LeaseRequest{Shard: shard, Worker: service.workerName, Sequence: inFlight.nextSequence(), Kinds: service.kinds, Account: w.cachedAccountID(), Mode: w.mode,
-		Max: free, InProgress: inFlight.ids(), Wait: longPollWait})
+		Mails: service.mails, Max: free, InProgress: inFlight.ids(), Wait: longPollWait})
 	if err != nil && errors.Is(context.Cause(pollCtx), errEffectFinished) {
 		return query.Lease{}, nil
 	}
@@ -530,7 +537,13 @@ func (w *Worker) executeWithinLease(
 ) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lease.ValidFor)
 	defer cancel()
+	var tooLate <-chan time.Time
+	if e.Kind == holdfast.EffectReceipt { // an email that is sent as its lease ends would be sent twice
+		tooLate = time.After(postponeAfter)
+	}
 	select {
+	case <-tooLate:
+		return errPostponed
 	case service.slots <- struct{}{}:
 		defer func() { <-service.slots }()
 	case <-ctx.Done():

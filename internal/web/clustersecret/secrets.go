@@ -77,6 +77,7 @@ const (
 	forAddresses   Purpose = "address"     // encryption of mail addresses in links and cookies
 	forSettlement  Purpose = "fleet"       // MACs of requests to settlement frontends
 	ForMailLinks   Purpose = "mail link"   // MACs of mailed sign-in links and codes
+	forBounces     Purpose = "bounce"      // MACs of the tokens that come back in bounces
 	forBallots     Purpose = "ballot"      // derives the randomness of ballots without a beacon
 )
 
@@ -152,5 +153,8 @@ func (s *Secrets) BallotSecret(digest []byte) holdfast.QueueSecret {
 
 // SettlementKeys returns the keys with which frontends sign their payment requests to each other.
 func (s *Secrets) SettlementKeys() mac.Keys { return s.Keys(forSettlement, 0) }
+
+// BounceKeys returns the keys that sign a mail.Origin.
+func (s *Secrets) BounceKeys() mac.Keys { return s.Keys(forBounces, 0) }
 
 var b64 = base64.RawURLEncoding

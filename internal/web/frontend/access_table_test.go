@@ -379,6 +379,7 @@ var accessTable = map[string]access{
 		form:     url.Values{"mail": {"otto@example.org"}},
 	},
 
+	"POST /webhooks/bounces":               everybody(own(204)), // it ignores what has no signed token
 	"POST /webhooks/stripe":                everybody(refused(400)),
 	"POST /webhooks/stripe/{organization}": everybody(refused(404)), // it has no account
 	"POST " + checkout.SettlementPath + "{action}": {

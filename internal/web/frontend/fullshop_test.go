@@ -138,7 +138,7 @@ func (s *fullShop) effectHandlers(g *testCluster) map[holdfast.EffectKind]settle
 	t := s.t
 	reader := ordersummary.NewOrderReader(g.client)
 	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: reader, PersonalData: person.StoreOf(g.client),
-		Vault: s.vault, Sender: s, OrderLink: testSecrets.OrderPath})
+		Vault: s.vault, Sender: s, OrderLink: testSecrets.OrderPath, BounceKeys: testSecrets.BounceKeys})
 	must(t, err)
 	receiver := httptest.NewServer(s)
 	t.Cleanup(receiver.Close)

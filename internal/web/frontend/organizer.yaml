@@ -1519,6 +1519,15 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Profile"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/profile/test-email:
+    post:
+      operationId: sendTestEmail
+      summary: "Send a test email to yourself"
+      description: "It sends an email with the organization's look to the person who calls it, and succeeds also if that fails. A person gets three at once, and then one in ten minutes. Roles: owner. Command: holdfast profile test-email."
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/TestEmail"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/quotas:
     get:
       operationId: listQuotas
@@ -2533,10 +2542,11 @@ components:
         disputes: {type: integer, description: that the bank has not decided}
         overdue_invoices: {type: integer}
         undelivered_emails: {type: integer}
+        failed_addresses: {type: integer, description: 'failed_addresses counts the orders in the state email_failed, until the event is over.'}
         account_missing: {type: boolean, description: 'account_missing is true if buyers could pay, or money must move, and the event''s payment account is not connected.'}
       additionalProperties: false
       type: object
-      required: [event, name, title, stuck_refunds, refunds_due, disputes, overdue_invoices, undelivered_emails, account_missing]
+      required: [event, name, title, stuck_refunds, refunds_due, disputes, overdue_invoices, undelivered_emails, failed_addresses, account_missing]
       description: EventAttention is an event with its problems.
     EventFile:
       properties:
@@ -2703,6 +2713,7 @@ components:
         contact: {type: string}
         answers: {items: {$ref: '#/components/schemas/Answer'}, type: array}
         billing: {$ref: '#/components/schemas/Billing', description: if an invoice was asked for}
+        email_failed: {type: boolean, description: An email to this address has bounced or was given up. Correcting the address or sending the tickets again clears it.}
         kind: {type: string}
         cashier: {type: string, description: who sold it at the box office}
         payment: {type: string}
@@ -2851,13 +2862,14 @@ components:
     HistoryEntry:
       properties:
         at: {type: string, format: date-time}
-        kind: {type: string, description: 'A kind of the order''s ledger, such as sale or refund, or one of captured, refund_paid, refund_retried, mail_requested, mail_sent, mail_failed, friend_mailed, address_changed, details_changed, erased, reseated, offered, offer_withdrawn, passed_on, recalled, returned, return_withdrawn, moved_out, moved_in, scanned_in, scanned_out, scan_refused and scan_undone.'}
+        kind: {type: string, description: 'A kind of the order''s ledger, such as sale or refund, or one of captured, refund_paid, refund_retried, mail_requested, mail_sent, mail_failed, mail_bounced, friend_mailed, address_changed, details_changed, erased, reseated, offered, offer_withdrawn, passed_on, recalled, returned, return_withdrawn, moved_out, moved_in, scanned_in, scanned_out, scan_refused and scan_undone.'}
         text: {type: string, description: 'a few words of English, without the amount and the tickets'}
         amount: {$ref: '#/components/schemas/Money'}
         tickets: {items: {type: string}, type: array, description: names}
         mail: {type: string, description: 'what a mail was about, such as paid or postponed'}
         from: {type: string, description: the old seat}
         to: {type: string, description: the new seat}
+        address: {type: string, description: 'that has bounced, unless it was erased or corrected twice since'}
         door: {type: string}
         author: {type: string, description: 'The user, API key or program that made the change, as in the audit log. Without one it was the buyer, a door, the payment provider or holdfast itself.'}
       additionalProperties: false
@@ -3088,6 +3100,7 @@ components:
         contact: {type: string}
         answers: {items: {$ref: '#/components/schemas/Answer'}, type: array}
         billing: {$ref: '#/components/schemas/Billing', description: if an invoice was asked for}
+        email_failed: {type: boolean, description: An email to this address has bounced or was given up. Correcting the address or sending the tickets again clears it.}
         kind: {type: string}
         cashier: {type: string, description: who sold it at the box office}
         payment: {type: string}
@@ -3183,7 +3196,7 @@ components:
     OrderSearch:
       properties:
         query: {type: string, description: 'Parts of a name or an address, a seat or a row, the code of an order or a ticket, or a payment''s reference.'}
-        state: {type: string, description: 'One of capturing, paid, unpaid, refunded, cancelled, exchanged, disputed, refund_due, refund_pending, refund_failed and invoice_open.'}
+        state: {type: string, description: 'One of capturing, paid, unpaid, refunded, cancelled, exchanged, disputed, refund_due, refund_pending, refund_failed, invoice_open and email_failed.'}
       additionalProperties: false
       type: object
       description: OrderSearch asks for a page of the orders that match.
@@ -4121,6 +4134,14 @@ components:
       type: object
       required: [tax_bps, net_minor, tax_minor, gross_minor]
       description: TaxTotal is a sum of money at one tax rate.
+    TestEmail:
+      properties:
+        sent: {type: boolean, description: the mail server has accepted it}
+        problem: {type: string, description: why it was not sent}
+      additionalProperties: false
+      type: object
+      required: [sent]
+      description: TestEmail is the result of a test.
     TicketCode:
       properties:
         id: {type: string}

@@ -48,6 +48,7 @@ const (
 	Verification
 	BallotEntry
 	transfer
+	Test
 )
 
 // mailKey is what a limit on mails counts.

@@ -27,6 +27,7 @@ func (s *Service) newOperations() *operation.Service {
 		PublicURL: s.cfg.PublicURL, Now: s.cfg.Now, OrderPath: s.cfg.Secret.StaffOrderPath, Printer: s.cfg.Printer,
 		ProbeDrand: s.cfg.ProbeDrand,
 		Locale:     s.cfg.Locale, Brands: s.cfg.Brands, Webhooks: s.cfg.Webhooks, MailInvitation: s.mailInvitation,
+		MailTest:         s.mailTest,
 		MailAboutAccount: s.mailAboutAccount,
 		Signer:           s.cfg.TicketSigner, Budget: s.cfg.Budget, Payments: s.cfg.Payments,
 		SendsNoMail: !s.cfg.Mailer.CanSend() || s.cfg.Mailbox != nil})

@@ -2,6 +2,7 @@ package orders
 
 import (
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -36,5 +37,6 @@ func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("POST /o/{order}/return", server.Buyer, s.withBuyersLink(s.returnOrderForm))
 	routes.Add("GET /find", server.Viewer, server.Page(s.findPage))
 	routes.Add("POST /find", server.Viewer, server.Form(s.findForm))
+	routes.Add("POST /webhooks/bounces", server.NewLimits(overload.Viewer, server.VisitorRate, bounceBytesMax).ReadByHandler(), s.postBounce)
 	return routes
 }

@@ -37,6 +37,11 @@ func New(from, to, replyTo Party) *gomail.Msg {
 	return m
 }
 
+// SetReturnPath sets the envelope sender.
+func SetReturnPath(m *gomail.Msg, address email.Address) {
+	m.EnvelopeFromMailAddress(Party{Address: address}.header())
+}
+
 func (p Party) header() *mail.Address {
 	return &mail.Address{Name: p.Name, Address: p.Address.String()}
 }

@@ -1,0 +1,192 @@
+package mail
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/email"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/mail/mailtest"
+	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/process/dependency"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// limitedServer counts like Postfix: a period begins with the first email after the previous one has ended.
+type limitedServer struct {
+	period                   time.Duration
+	down                     atomic.Bool
+	composed, refused, limit atomic.Int64
+
+	mu    sync.Mutex
+	began time.Time
+	count int64
+}
+
+func (s *limitedServer) Probe(context.Context) error {
+	time.Sleep(20 * time.Millisecond)
+	if s.down.Load() {
+		return scopedError{temporaryError("unreachable", ""), ofOutage}
+	}
+	return nil
+}
+
+func (s *limitedServer) Deliver(ctx context.Context, m Message) error {
+	if err := s.Probe(ctx); err != nil {
+		return err
+	}
+	if strings.HasPrefix(m.To.Mail.String(), "grey") {
+		return scopedError{temporaryError("450", ""), ofEither}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if time.Since(s.began) >= s.period {
+		s.began = time.Now()
+		s.count = 0
+	}
+	s.count++
+	if limit := s.limit.Load(); limit > 0 && s.count > limit {
+		s.refused.Add(1)
+		return scopedError{temporaryError("450", ""), ofRateLimit}
+	}
+	return nil
+}
+
+func messageTo(name string) Message {
+	return Message{To: person.Person{Mail: email.MustParse(name + "@example.org")}, Subject: "News", Text: "News"}
+}
+
+// drain sends emails as a worker does, and returns how long that took.
+func (s *limitedServer) drain(t *testing.T, p *Pacer, priority holdfast.MailPriority, count int64) time.Duration {
+	began := time.Now()
+	compose := func() (*Message, error) {
+		s.composed.Add(1)
+		return new(messageTo("ann")), nil
+	}
+	var taken atomic.Int64
+	var slots sync.WaitGroup
+	for range min(count, 64) {
+		slots.Go(func() {
+			for taken.Add(1) <= count {
+				err := p.send(t.Context(), priority, compose)
+				for errors.As(err, new(*payment.Postponed)) {
+					err = p.send(t.Context(), priority, compose)
+				}
+				if err != nil {
+					t.Errorf("an email has spent a try: %v", err)
+				}
+			}
+		})
+	}
+	slots.Wait()
+	return time.Since(began)
+}
+
+func TestEmailsLeaveAtTheServersRateAndUrgentOnesFirst(t *testing.T) {
+	for _, c := range []struct {
+		limit, periods, frontends int64
+		period                    time.Duration
+	}{{30, 20, 1, time.Minute}, {30, 20, 3, time.Minute}, {600, 10, 1, time.Minute}, {14, 200, 1, time.Second}} {
+		synctest.Test(t, func(t *testing.T) {
+			s := &limitedServer{period: c.period}
+			s.limit.Store(c.limit)
+			ideal := time.Duration(c.periods) * c.period
+			began := time.Now()
+			var bulk sync.WaitGroup
+			var pacers []*Pacer
+			for range c.frontends {
+				p := NewPacer(s, nil)
+				pacers = append(pacers, p)
+				bulk.Go(func() { s.drain(t, p, holdfast.MailBulk, c.limit*c.periods/c.frontends) })
+			}
+			time.Sleep(c.period)
+			var longest [2]time.Duration
+			for n := 0; time.Since(began) < ideal-time.Minute; n++ {
+				time.Sleep(23 * time.Second)
+				longest[n%2] = max(longest[n%2], s.drain(t, pacers[0], holdfast.MailPriority(n%2), 1))
+			}
+			bulk.Wait()
+			took := time.Since(began)
+			t.Logf("%+v: %v instead of %v, %d refusals; a code and a ticket waited up to %v", c, took, ideal, s.refused.Load(), longest)
+			if took > ideal*5/4 || max(longest[0], longest[1]) > 20*time.Second {
+				t.Error("that is too slow")
+			}
+			s.limit.Store(0)
+			if took := s.drain(t, pacers[0], holdfast.MailBulk, 40*c.limit); took > 20*c.period {
+				t.Errorf("without the limit, the emails of 40 periods took %v", took)
+			}
+		})
+	}
+}
+
+func TestTheBacklogLeavesAtOnceAfterAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log bytes.Buffer
+		s := &limitedServer{}
+		s.down.Store(true)
+		p := NewPacer(s, dependency.NewMonitor(slog.New(slog.NewTextHandler(&log, nil))))
+		began := time.Now()
+		if err := p.Deliver(t.Context(), messageTo("ann")); err == nil || time.Since(began) > time.Second {
+			t.Errorf("a sign-in code got %v after %v", err, time.Since(began))
+		}
+		time.AfterFunc(10*time.Minute, func() { s.down.Store(false) })
+		if took := s.drain(t, p, holdfast.MailTransactional, 566); took > 10*time.Minute+3*time.Second {
+			t.Errorf("the last email left after %v", took)
+		}
+		if n := s.composed.Load(); n != 566 {
+			t.Errorf("%d emails were rendered", n)
+		}
+		if !strings.Contains(log.String(), "unreachable") || !strings.Contains(log.String(), "works again") {
+			t.Errorf("the log has:\n%s", &log)
+		}
+	})
+}
+
+func TestOnlySeveralRefusedRecipientsSlowOthersDown(t *testing.T) {
+	for recipients, wantPause := range map[int]bool{suspectsMax - 1: false, suspectsMax: true} {
+		synctest.Test(t, func(t *testing.T) {
+			s := &limitedServer{}
+			p := NewPacer(s, nil)
+			for n := range 6 {
+				if err := p.Deliver(t.Context(), messageTo(fmt.Sprint("grey", n%recipients))); scopeOf(err) != ofEither {
+					t.Errorf("a refused recipient got %v", err)
+				}
+			}
+			if took := s.drain(t, p, holdfast.MailBulk, 1); (took >= pauseMin) != wantPause {
+				t.Errorf("after %d refused recipients, another email took %v", recipients, took)
+			}
+		})
+	}
+}
+
+func TestTheScopeOfARefusal(t *testing.T) {
+	for reply, want := range map[string]scope{
+		"MAIL 450 4.7.1 too much mail":       ofRateLimit,
+		"MAIL 452 4.3.1 no space":            ofOutage,
+		"MAIL 550 5.7.1 not you":             ofOutage,
+		"RCPT 450 4.2.0 greylisted":          ofMessage,
+		"RCPT 550 5.1.1 unknown":             ofMessage,
+		"RCPT 554 5.7.1 relay access denied": ofEither,
+		". 454 throttled":                    ofEither,
+	} {
+		server := mailtest.New(t)
+		verb, line, _ := strings.Cut(reply, " ")
+		server.SetReply(verb, line)
+		smtp, err := NewSMTP(Config{Host: server.Host, Port: server.Port, TLS: "none", From: "shop@example.org"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := smtp.Deliver(t.Context(), messageTo("ann")); err == nil || scopeOf(err) != want {
+			t.Errorf("%s: %v has the scope %d", reply, err, scopeOf(err))
+		}
+	}
+}

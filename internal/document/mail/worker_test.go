@@ -1,0 +1,57 @@
+package mail_test
+
+import (
+	"context"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+)
+
+func TestBulkEmailTakesNoSlotOfTicketsAndAnOutageNoTry(t *testing.T) {
+	s := newShop(t, anna)
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer cancel()
+	handled := make(chan holdfast.Effect, 100)
+	handle := func(_ context.Context, e holdfast.Effect) error {
+		handled <- e
+		if e.Reason == holdfast.NotificationMessage {
+			<-ctx.Done()
+		} else if e.Code == "" {
+			return &payment.Postponed{Outage: &payment.Error{Kind: payment.ResultUnknown, Code: "unreachable"}}
+		}
+		return nil
+	}
+	expect := func(reason holdfast.NotificationReason, code string) {
+		t.Helper()
+		select {
+		case e := <-handled:
+			if e.Reason != reason || e.Code != code || e.Tries != 0 {
+				t.Fatalf("the worker has got %+v", e)
+			}
+		case <-ctx.Done():
+			t.Fatalf("the worker has not got the email %s", reason)
+		}
+	}
+	worker, err := settlement.New(ctx, settlement.Config{Client: s.client, Name: "web", ConcurrentEffectsMax: 1,
+		Handlers: map[holdfast.EffectKind]settlement.EffectHandler{holdfast.EffectReceipt: handle}})
+	must(t, err)
+	t.Cleanup(worker.Close)
+	running.Go(func() { _ = worker.Run(ctx) })
+	mailTickets := func() {
+		must(t, s.client.MailOrder(ctx, s.cause.Event, s.cause.Order, holdfast.MailHash{1}))
+		expect(holdfast.NotificationPaid, "")
+		expect(holdfast.NotificationPaid, "unreachable")
+	}
+	mailTickets()
+	must(t, conn.Of(s.client).Send(ctx, s.cause.Event, &command.MailHolders{Subject: "News", Text: "News", Confirm: true}))
+	expect(holdfast.NotificationMessage, "")
+	mailTickets()
+}
