@@ -10,6 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/internal/web/traits"
 )
@@ -28,7 +30,7 @@ const (
 	InvoiceOpen      Fate = "invoice open"
 	InvoicePaid      Fate = "invoice paid"
 	InvoiceCancelled Fate = "invoice cancelled"
-	WithExtras       Fate = "with extras" // and a child's ticket and a promotion code
+	WithExtras       Fate = "with extras" // and a child's ticket and a promotion code; its email has bounced
 	Unpaid           Fate = "unpaid"      // the capture has failed
 	PartlyRefunded   Fate = "partly refunded"
 	Refunded         Fate = "refunded"
@@ -199,6 +201,8 @@ func (b *builder) meetFate(ctx context.Context, s *show, e *Event, o *Order) err
 	support := b.as(e.Organization, holdfast.RoleSupport)
 	first := client.TicketRequest{Event: e.EventRef, Ticket: holdfast.TicketID{Order: o.ID, Number: 1}}
 	switch o.Fate {
+	case WithExtras:
+		return conn.Of(b.Frontend).Send(ctx, e.EventRef, &command.ReportBounce{Order: o.ID, Reason: holdfast.NotificationPaid})
 	case InvoicePaid:
 		return call(cashier, organizer.RecordPayment, organizer.InvoicePayment{OrderAction: order})(ctx)
 	case InvoiceCancelled:

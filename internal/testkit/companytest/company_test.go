@@ -70,7 +70,9 @@ func checkEveryState(t *testing.T, s *Site, owner organizer.Caller) {
 		for _, sold := range e.Orders {
 			o, err := organizer.GetOrder.Call(t.Context(), owner, organizer.OrderRef{Event: e.Name, Order: sold.ID.String()})
 			s.must(err)
-			missing = slices.DeleteFunc(missing, func(status string) bool { return status == o.Status })
+			missing = slices.DeleteFunc(missing, func(status string) bool {
+				return status == o.Status || status == "email_failed" && o.EmailFailed
+			})
 		}
 	}
 	if len(missing) > 0 {
