@@ -65,6 +65,19 @@ func NewPacer(server Server, monitor *dependency.Monitor) *Pacer {
 	return &Pacer{Server: server, monitor: monitor, window: connectionsMax}
 }
 
+// Watch probes the server after a failure until ctx ends, so that an outage is reported although no email is queued.
+func (p *Pacer) Watch(ctx context.Context) {
+	p.monitor.Watch(ctx, dependency.SMTP, dependency.AfterFailure, func(ctx context.Context) error {
+		p.mu.Lock()
+		isTrying := time.Since(p.failedAt) < dependency.Regularly
+		p.mu.Unlock()
+		if isTrying { // emails know better: a server may greet a probe, and still refuse them
+			return dependency.ErrNotProbed
+		}
+		return p.Probe(ctx)
+	})
+}
+
 // Deliver sends an email for which a person waits, before all others. It waits for a rate limit, but not for an outage.
 func (p *Pacer) Deliver(ctx context.Context, message Message) error {
 	return p.send(ctx, holdfast.MailInteractive, func() (*Message, error) { return &message, nil })

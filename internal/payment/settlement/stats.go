@@ -87,7 +87,7 @@ type CallStats struct {
 func (s *Stats) countEffect(kind holdfast.EffectKind, result holdfast.EffectResult) {
 	switch {
 	case int(kind) >= len(s.Effects):
-	case result == holdfast.EffectRetry:
+	case result == holdfast.EffectRetry, result == holdfast.EffectPostponed:
 		s.Effects[kind].Retried.Add(1)
 	case result == holdfast.EffectFailed:
 		s.Effects[kind].Failed.Add(1)

@@ -6,6 +6,8 @@ import (
 	"net"
 	"net/http"
 	"time"
+
+	"github.com/holdfast-db/holdfast/internal/document/mail"
 )
 
 // This file starts and stops a frontend.
@@ -39,6 +41,9 @@ func (s *Server) Open(ctx context.Context) error {
 	s.wg.Go(func() { s.orders.RunSearches(s.ctx) })
 	s.wg.Go(func() { s.checkout.WatchOverduePayments(s.ctx) })
 	s.wg.Go(func() { s.mailer.Run(s.ctx) })
+	if pacer, ok := s.cfg.Mail.(*mail.Pacer); ok {
+		s.wg.Go(func() { pacer.Watch(s.ctx) })
+	}
 	s.wg.Go(func() {
 		var err error
 		if s.cfg.TLS != nil {
