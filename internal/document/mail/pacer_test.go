@@ -190,3 +190,22 @@ func TestTheScopeOfARefusal(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOutageIsFollowedWithoutQueuedEmails(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		s := &limitedServer{}
+		s.down.Store(true)
+		p := NewPacer(s, dependency.NewMonitor(slog.New(slog.NewTextHandler(&log, nil))))
+		if p.Deliver(t.Context(), messageTo("ann")) == nil {
+			t.Fatal("a sign-in code has left")
+		}
+		time.AfterFunc(5*time.Minute, func() { s.down.Store(false) })
+		ctx, cancel := context.WithTimeout(t.Context(), 6*time.Minute)
+		defer cancel()
+		p.Watch(ctx)
+		if strings.Count(log.String(), "a dependency fails") < 5 || !strings.Contains(log.String(), "works again") {
+			t.Error(log.String())
+		}
+	})
+}

@@ -17,16 +17,17 @@ func TestFailedAttemptsAreNotCountedAsAcknowledged(t *testing.T) {
 	x := Executor{Stats: &Stats{}, Log: slog.New(slog.DiscardHandler),
 		SendCommand: func(context.Context, string, func(context.Context) error) error { return nil }}
 	down := &payment.Error{Kind: payment.ResultUnknown}
-	for _, result := range []error{down, down, &payment.Error{Kind: payment.Invalid}, nil} {
+	for _, result := range []error{down, down, &payment.Postponed{Outage: down}, &payment.Error{Kind: payment.Invalid}, nil} {
 		x.Handlers = map[holdfast.EffectKind]EffectHandler{
 			holdfast.EffectNotify: func(context.Context, holdfast.Effect) error { return result },
 		}
-		if err := x.Execute(t.Context(), holdfast.Effect{Kind: holdfast.EffectNotify}, holdfast.ClusterIdentity{}); err != nil {
+		if err := x.Execute(t.Context(), holdfast.Effect{Kind: holdfast.EffectNotify}, holdfast.ClusterIdentity{}); err != nil &&
+			!errors.Is(err, errPostponed) {
 			t.Fatal(err)
 		}
 	}
 	e := &x.Stats.Effects[holdfast.EffectNotify]
-	if got := [3]uint64{e.Retried.Load(), e.Failed.Load(), e.Acknowledged.Load()}; got != [3]uint64{2, 1, 1} {
+	if got := [3]uint64{e.Retried.Load(), e.Failed.Load(), e.Acknowledged.Load()}; got != [3]uint64{3, 1, 1} {
 		t.Errorf("retried, failed, acknowledged: %v", got)
 	}
 }
