@@ -188,3 +188,18 @@ func TestABuyerIsNotLogged(t *testing.T) {
 		t.Error(log.String())
 	}
 }
+
+func TestABuyerIsTheSamePersonOnEveryDate(t *testing.T) {
+	s := newTour(t)
+	var traits []holdfast.Traits
+	for _, date := range []holdfast.EventRef{s.first, s.second} {
+		event, err := s.Client(identity.Edge).Event(t.Context(), date)
+		wantError(t, err, nil)
+		stored, err := s.front.EncryptBuyer(t.Context(), &event, holdfast.HoldID(holdfast.CommandID{1}.ForEvent(date.ID)), ada())
+		wantError(t, err, nil)
+		traits = append(traits, stored.Traits)
+	}
+	if traits[0] != traits[1] {
+		t.Errorf("limits and bans would see two people: %v", traits)
+	}
+}

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 	"github.com/holdfast-db/holdfast/internal/web/signin"
@@ -34,6 +35,7 @@ func init() {
 	onSite["friend's offer link"] = friendsOffer
 	onSite["friend's ticket link"] = friendsTicket
 	onSite["ticket code"] = ticketCode
+	onSite["bounce token"] = bounceToken
 }
 
 // A purchase is an order of four tickets, with the browser in which it was bought.
@@ -554,5 +556,21 @@ func ticketCode(s *site) credential {
 				s.start(nil)
 			},
 		},
+	}
+}
+
+// A posted bounce would use the token up, so this trial stops at the check that the route makes.
+func bounceToken(s *site) credential {
+	const bounce = "Content-Type: multipart/report; boundary=b\n\n--b\nContent-Type: message/rfc822\n\nX-Holdfast-Ref: %s\n\n\n--b--\n"
+	p := s.buy()
+	token := mail.Origin{Order: p.id, SentUnix: uint32(s.now().Unix())}.Token(s.secrets.BounceKeys())
+	return credential{
+		secret: token,
+		works: func(secret string) bool {
+			origin, ok := mail.ReadBounce(strings.NewReader(fmt.Sprintf(bounce, secret))).Origin(s.secrets.BounceKeys(), s.now())
+			return ok && origin.Order == p.id
+		},
+		never:   map[string]func() bool{"tickets": func() bool { return s.getsTickets(p.link(token)) }},
+		endings: s.onlyNewSecret(),
 	}
 }

@@ -26,6 +26,8 @@ spec:
       from:
         - namespaceSelector:
             matchLabels: {kubernetes.io/metadata.name: "ingress"}
+        - podSelector: # frontends pass a rehearsal's requests on to each other
+            matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-frontend}
     - ports: [{port: admin}]
       from:
         - namespaceSelector:

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"net/http"
@@ -72,5 +73,20 @@ func TestAnOverdueRoundIsAFailureWhateverTheStatus(t *testing.T) {
 	}
 	if log, _ := fetchAtAge(t, roundOverdueAfter); !strings.Contains(log, "drand_relays is empty") {
 		t.Errorf("without relays: %q", log)
+	}
+}
+
+func TestRelaysAreProbedIfAnyEventNeedsThem(t *testing.T) {
+	for needing := range holdfast.EventID(4) { // 0 is none
+		var events []holdfast.EventSummary
+		b := BeaconFetcher{upcoming: map[holdfast.EventID]*upcomingDraw{},
+			ListEvents: func(context.Context) ([]holdfast.EventSummary, error) { return events, nil }}
+		for id := holdfast.EventID(1); id <= 3; id++ {
+			events = append(events, holdfast.EventSummary{EventRef: holdfast.EventRef{ID: id}})
+			b.upcoming[id] = &upcomingDraw{beacon: holdfast.Quicknet(), done: id != needing, loadedAt: time.Now()}
+		}
+		if b.refresh(t.Context()); b.needsRelays.Load() != (needing != 0) {
+			t.Errorf("with a draw of event %d: %v", needing, b.needsRelays.Load())
+		}
 	}
 }
