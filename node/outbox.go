@@ -55,6 +55,9 @@ func (n *Node) LeaseEffects(
 	if shard == holdfast.Directory {
 		return query.Lease{}, invalid("shard", "the directory has no effects")
 	}
+	if request.Max <= 0 { // the worker only gives effects back, so wake those that wait
+		defer g.applier.progress.notify()
+	}
 	for {
 		applied := g.applier.progress.changed()
 		leased, err := g.leaseEffects(request)

@@ -62,11 +62,12 @@ func newFaultySale(t *testing.T, buyers int, rush time.Duration) *faultySale {
 		started: time.Now(),
 	}
 	s.dir = t.TempDir()
-	specs, err := s.demoFlags.specs()
+	show, err := s.demoFlags.file()
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.spec = specs[0]
+	s.show = show
+	s.spec = show.Events()[0]
 	s.screen = newScreen(s.console, func() {})
 	t.Cleanup(func() {
 		if err := s.demonstration.close(); err != nil {

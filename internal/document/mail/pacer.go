@@ -49,6 +49,7 @@ type Pacer struct {
 
 	failures               uint64        // counts the pauses; turns that began before the latest one have no news
 	pause                  time.Duration // 0 while the server works
+	pausedBy               scope
 	failingSince, failedAt time.Time
 	outage                 error           // nil unless the server is down
 	suspects               []email.Address // see suspectsMax
@@ -161,12 +162,9 @@ func (p *Pacer) endTurn() {
 
 // dispatch grants the turns that are due, and sets the timer for the next. The caller holds mu.
 func (p *Pacer) dispatch() {
-	isLimited := p.pause > 0 && p.outage == nil
 	for priority := range p.waiting {
-		// Package mailer limits how many interactive emails run at once.
-		skipsQueue := holdfast.MailPriority(priority) == holdfast.MailInteractive && !isLimited
 		for len(p.waiting[priority]) > 0 {
-			if !skipsQueue && !p.mayStart() {
+			if !p.skipsQueue(holdfast.MailPriority(priority)) && !p.mayStart() {
 				return
 			}
 			p.running++
@@ -175,6 +173,15 @@ func (p *Pacer) dispatch() {
 			p.waiting[priority] = p.waiting[priority][1:]
 		}
 	}
+}
+
+// skipsQueue reports whether emails of a priority are tried at once. Their callers limit how many run at a time.
+func (p *Pacer) skipsQueue(priority holdfast.MailPriority) bool {
+	if p.pause > 0 && p.pausedBy == ofEither { // anyone can order with addresses that the server refuses
+		return priority <= holdfast.MailTransactional
+	}
+	isLimited := p.pause > 0 && p.outage == nil
+	return priority == holdfast.MailInteractive && !isLimited
 }
 
 // mayStart reports whether a turn may begin now. If it is too early, it sets the timer.
@@ -243,6 +250,7 @@ func (p *Pacer) slowDown(now time.Time, err error) {
 	p.failures++
 	p.failedAt = now
 	p.pause = min(max(2*p.pause, pauseMin), pauseMax)
+	p.pausedBy = scopeOf(err)
 	p.window = 1
 	if scopeOf(err) == ofOutage || now.Sub(p.failingSince) > outageAfter {
 		p.outage = err

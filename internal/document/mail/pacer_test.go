@@ -176,6 +176,9 @@ func TestTheScopeOfARefusal(t *testing.T) {
 		"RCPT 450 4.2.0 greylisted":          ofMessage,
 		"RCPT 550 5.1.1 unknown":             ofMessage,
 		"RCPT 554 5.7.1 relay access denied": ofEither,
+		"RCPT 550 relay not permitted":       ofEither,
+		"RCPT 530 Authentication required":   ofEither,
+		"RCPT 550 no such user":              ofMessage,
 		". 454 throttled":                    ofEither,
 	} {
 		server := mailtest.New(t)
@@ -206,6 +209,19 @@ func TestAnOutageIsFollowedWithoutQueuedEmails(t *testing.T) {
 		p.Watch(ctx)
 		if strings.Count(log.String(), "a dependency fails") < 5 || !strings.Contains(log.String(), "works again") {
 			t.Error(log.String())
+		}
+	})
+}
+
+func TestRefusedRecipientsDoNotDelayTickets(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &limitedServer{}
+		p := NewPacer(s, nil)
+		for n := range 10 {
+			_ = p.Deliver(t.Context(), messageTo(fmt.Sprint("grey", n)))
+		}
+		if took := s.drain(t, p, holdfast.MailTransactional, 1); took >= pauseMin {
+			t.Errorf("a ticket took %v", took)
 		}
 	})
 }

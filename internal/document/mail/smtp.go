@@ -304,7 +304,7 @@ func classifyRefusal(failure *gomail.SendError) error {
 		}
 		return scopedError{later, ofOutage}
 	case gomail.ErrSMTPRcptTo, gomail.ErrSMTPData, gomail.ErrSMTPDataClose:
-		if isPermanent(failure.ErrorCode(), enhanced) {
+		if isPermanent(failure.ErrorCode(), enhanced) && (enhanced != "" || !aboutSender.MatchString(failure.Error())) {
 			return permanentError(code, "the mail server rejected the message for good: check the address")
 		}
 	}
@@ -316,3 +316,6 @@ func classifyRefusal(failure *gomail.SendError) error {
 
 // aboutRecipient matches the statuses of RFC 3463 for the recipient's address and mailbox.
 var aboutRecipient = regexp.MustCompile(`^[45]\.(1\.[0-6]|2\.\d+)$`)
+
+// aboutSender matches replies without an enhanced code that refuse the shop, such as "550 relay not permitted".
+var aboutSender = regexp.MustCompile(`(?i)\b(relay(ing)?|sender|authenticat\w+)(\s|,|$)`)

@@ -55,3 +55,30 @@ func TestBulkEmailTakesNoSlotOfTicketsAndAnOutageNoTry(t *testing.T) {
 	expect(holdfast.NotificationMessage, "")
 	mailTickets()
 }
+
+func TestAnotherFrontendSendsWhatOneCannot(t *testing.T) {
+	s := newShop(t, anna)
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer cancel()
+	must(t, s.client.MailOrder(ctx, s.cause.Event, s.cause.Order, holdfast.MailHash{1}))
+	start := func(name string, result error) {
+		waiting, handled := context.WithCancel(ctx)
+		defer handled()
+		handle := func(context.Context, holdfast.Effect) error {
+			handled()
+			return result
+		}
+		worker, err := settlement.New(ctx, settlement.Config{Client: s.client, Name: name,
+			Handlers: map[holdfast.EffectKind]settlement.EffectHandler{holdfast.EffectReceipt: handle}})
+		must(t, err)
+		t.Cleanup(worker.Close)
+		running.Go(func() { _ = worker.Run(ctx) })
+		if <-waiting.Done(); ctx.Err() != nil {
+			t.Fatalf("%s has not got the email", name)
+		}
+	}
+	start("cut-off", &payment.Postponed{Outage: &payment.Error{Kind: payment.ResultUnknown, Code: "unreachable"}})
+	start("connected", nil)
+}

@@ -370,6 +370,8 @@ func (w *Worker) prepareShard(ctx context.Context, shard holdfast.ShardID) {
 
 // inFlightEffects are the effects of one shard and one service that the worker has leased.
 type inFlightEffects struct {
+	hasPostponedEmail atomic.Bool // since the last request for leases
+
 	mu           sync.Mutex
 	effects      map[holdfast.EffectID]bool
 	lastSequence uint64        // sequence number of the latest lease request
@@ -410,6 +412,9 @@ func (inFlight *inFlightEffects) remove(id holdfast.EffectID) {
 	}
 }
 
+// handoverPause is how long other workers get to lease the emails that this one has postponed.
+const handoverPause = 200 * time.Millisecond
+
 // runShard leases and executes one shard's effects for one external service, until ctx ends.
 func (w *Worker) runShard(ctx context.Context, shard holdfast.ShardID, service externalService) {
 	inFlight := &inFlightEffects{effects: map[holdfast.EffectID]bool{}, removed: make(chan struct{}, 1)}
@@ -428,6 +433,11 @@ func (w *Worker) runShard(ctx context.Context, shard holdfast.ShardID, service e
 			timing.Sleep(ctx, batchingPauseLong)
 		} else if len(inFlight.ids()) > 0 {
 			timing.Sleep(ctx, batchingPause)
+		}
+		// Only this frontend may be unable to reach the mail server. The next request would lease the same emails again.
+		for inFlight.hasPostponedEmail.Swap(false) {
+			w.releaseLeases(shard, service, inFlight)
+			timing.Sleep(ctx, handoverPause)
 		}
 		free := w.leasesPerShardMax() - len(inFlight.ids())
 		if free <= 0 {
@@ -522,7 +532,11 @@ func (w *Worker) runEffect(
 	ctx context.Context, service externalService, inFlight *inFlightEffects, e holdfast.Effect, lease query.Lease,
 ) {
 	defer inFlight.remove(e.ID)
-	if err := w.executeWithinLease(ctx, service, e, lease); err != nil && !errors.Is(err, errPostponed) {
+	err := w.executeWithinLease(ctx, service, e, lease)
+	if errors.Is(err, errPostponed) && e.Kind == holdfast.EffectReceipt {
+		inFlight.hasPostponedEmail.Store(true)
+	}
+	if err != nil && !errors.Is(err, errPostponed) {
 		w.log.Warn("an effect was not acknowledged; it is repeated", "event", e.Event.ID.String(), "shard",
 			uint32(e.Event.Shard), "effect", e.ID.String(), "kind", e.Kind.String(), "hold", e.Hold.String(), "payment",
 			e.Payment, "error", err)
