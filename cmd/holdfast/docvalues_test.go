@@ -130,10 +130,10 @@ func documentedEnums(t *testing.T) (all []documentedEnum) {
 }
 
 // foreignWords are identifiers that the docs mention but that belong to other systems (Stripe, Prometheus, etcd's
-// tools, JWT). They need not occur in holdfast's source.
+// tools, JWT, Postfix). They need not occur in holdfast's source.
 var foreignWords = strings.Fields(
 	`access_denied api_key_expired balance_insufficient charge_expired_for_capture invalid_grant
-	livemode_mismatch lock_timeout testmode_charges_only cert_file key_file server_name uris exp iss sub`,
+	livemode_mismatch lock_timeout testmode_charges_only cert_file key_file server_name uris exp iss sub newaliases`,
 )
 
 var codeWord = regexp.MustCompile("`([a-z]+(?:_[a-z0-9]+)*)`")

@@ -12,12 +12,16 @@ import (
 // its leader in office, but no entries. If the quorum needs it, the shard takes no writes for that long.
 
 // SetRaft gives the transport the Raft that uses it. Without it, failed appends return at once.
-func (t *RaftTransport) SetRaft(r *raft.Raft) { t.raft.Store(r) }
+func (t *RaftTransport) SetRaft(r *raft.Raft) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.raft = r
+}
 
 // awaitFollower holds the failure of an append back while the follower's heartbeats fail too, so that the library counts
 // a whole outage as one failure. It returns when the library wants to stop replicating, which also ends the heartbeats.
 func (t *RaftTransport) awaitFollower(id raft.ServerID, term uint64) {
-	for t.isUnreachable(id) && t.replicatesTo(id, term) {
+	for t.missesFollower(id, term) {
 		select {
 		case <-time.After(t.cfg.Timing.Heartbeat / 2):
 		case <-t.layer.done:
@@ -27,20 +31,20 @@ func (t *RaftTransport) awaitFollower(id raft.ServerID, term uint64) {
 }
 
 func (t *RaftTransport) recordHeartbeat(id raft.ServerID, err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	if err == nil {
-		t.unreachable.Delete(id)
+		delete(t.unreachable, id)
 	} else {
-		t.unreachable.Store(id, nil)
+		t.unreachable[id] = true
 	}
 }
 
-func (t *RaftTransport) isUnreachable(id raft.ServerID) bool {
-	_, failed := t.unreachable.Load(id)
-	return failed
-}
-
-func (t *RaftTransport) replicatesTo(id raft.ServerID, term uint64) bool {
-	r := t.raft.Load()
-	return r != nil && r.State() == raft.Leader && r.CurrentTerm() == term &&
+// missesFollower reports whether this node still leads in the term, and has this follower, which does not answer.
+func (t *RaftTransport) missesFollower(id raft.ServerID, term uint64) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	r := t.raft
+	return t.unreachable[id] && r != nil && r.State() == raft.Leader && r.CurrentTerm() == term &&
 		slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, func(s raft.Server) bool { return s.ID == id })
 }

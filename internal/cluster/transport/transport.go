@@ -7,7 +7,6 @@ import (
 	"net"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -389,10 +388,12 @@ type RaftTransport struct {
 	Muted func() bool
 	Acks  FollowerAcks
 
-	heartbeats  heartbeatPacer
-	layer       *streamLayer
-	raft        atomic.Pointer[raft.Raft]
-	unreachable sync.Map // its keys are the followers whose last heartbeat has failed
+	heartbeats heartbeatPacer
+	layer      *streamLayer
+
+	mu          sync.Mutex
+	raft        *raft.Raft
+	unreachable map[raft.ServerID]bool // the followers whose last heartbeat has failed
 }
 
 var (
@@ -410,9 +411,10 @@ func (m *Mux) Transport(shard holdfast.ShardID, log hclog.Logger) *RaftTransport
 	m.layers[shard] = l
 	m.mu.Unlock()
 	return &RaftTransport{
-		cfg:   &m.cfg,
-		layer: l,
-		Muted: func() bool { return false },
+		cfg:         &m.cfg,
+		layer:       l,
+		unreachable: map[raft.ServerID]bool{},
+		Muted:       func() bool { return false },
 		NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 			Stream: l, MaxPool: raftPoolMax, Timeout: m.cfg.Timing.RPCTimeout, Logger: log,
 		}),
