@@ -78,10 +78,11 @@ func TestGoGuide(t *testing.T) {
 		"! recital: ", "checkout: is missing")
 }
 
-// TestNotificationsGuide starts a shop with the guide's two files, for a local mail server and a local receiver of
+// TestNotificationsGuide starts a shop with the files of two guides, for a local mail server and a local receiver of
 // webhooks. An order must reach both, and its webhook must have every field that the guide prints.
 func TestNotificationsGuide(t *testing.T) {
 	blocks := guideBlocks(t, "developers/notifications.md", "yaml", "json")
+	blocks["yaml"] = append(guideBlocks(t, "operating/email.md", "yaml", "")["yaml"], blocks["yaml"]...) // the rest: TestThroughPostfix
 	if len(blocks["yaml"]) != 2 || len(blocks["json"]) != 1 {
 		t.Fatalf("got the blocks %q, want two files and a webhook's body", blocks)
 	}
