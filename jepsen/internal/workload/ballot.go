@@ -263,5 +263,30 @@ func (b *ballotScript) useOffers(decided holdfast.Ballot, winners []purchase) {
 	b.send(holdfast.OK, &command.Release{Buyer: winners[1].buyer, Hold: winners[1].hold})
 	b.submit(&command.RemindWinners{}) // it is refused if the time to pay is over
 	// The declined seats are for at most four entries, so further offers are of seats whose offers have expired.
-	b.await("the offers of unpaid seats", func(state holdfast.Ballot) bool { return state.Offers > decided.Winners+4 })
+	b.await("the offers of unpaid seats", func(state holdfast.Ballot) bool {
+		b.mailOffers()
+		return state.Offers > decided.Winners+4
+	})
+}
+
+// mailOffers reports the emails of offers as sent, because an offer does not expire before that, and a run may have no frontend.
+func (b *ballotScript) mailOffers() {
+	for _, date := range b.dates {
+		b.retry("email the offers", func(ctx context.Context) error {
+			var acks []command.Command
+			for e, err := range b.Client.Effects(ctx, date) {
+				if err != nil {
+					return err
+				}
+				if e.Reason == holdfast.NotificationBallotOffer {
+					acks = append(acks, &command.AckEffect{Effect: e.ID, Result: holdfast.EffectDone})
+				}
+			}
+			if len(acks) == 0 {
+				return nil
+			}
+			_, err := conn.Of(b.Client).SubmitBatch(ctx, date, acks, nil) // a frontend may have been faster
+			return err
+		})
+	}
 }
