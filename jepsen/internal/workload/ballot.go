@@ -279,7 +279,7 @@ func (b *ballotScript) mailOffers() {
 					return err
 				}
 				if e.Reason == holdfast.NotificationBallotOffer {
-					acks = append(acks, &command.AckEffect{Effect: e.ID, Result: holdfast.EffectDone})
+					acks = append(acks, &command.AckEffect{Effect: e.ID, Result: holdfast.EffectDone, Amount: euroCents(0)})
 				}
 			}
 			if len(acks) == 0 {
