@@ -75,7 +75,8 @@ func TestAnotherFrontendSendsWhatOneCannot(t *testing.T) {
 		must(t, err)
 		t.Cleanup(worker.Close)
 		running.Go(func() { _ = worker.Run(ctx) })
-		if <-waiting.Done(); ctx.Err() != nil {
+		<-waiting.Done()
+		if ctx.Err() != nil {
 			t.Fatalf("%s has not got the email", name)
 		}
 	}

@@ -20,6 +20,7 @@ var foreignMessages = map[string]string{
 	"internal/protocol/conn/tlsadvice.go": "gRPC reports why a handshake failed only as text",
 	"internal/cluster/raftlog/raftlog.go": "hashicorp/raft's log lines have no ids",
 	"internal/web/server/readjson.go":     "encoding/json has no type for an unknown field",
+	"internal/document/mail/smtp.go":      "without an enhanced code, 550 means both an unknown mailbox and a refused sender",
 }
 
 var (

@@ -85,7 +85,8 @@ func TestRelaysAreProbedIfAnyEventNeedsThem(t *testing.T) {
 			events = append(events, holdfast.EventSummary{EventRef: holdfast.EventRef{ID: id}})
 			b.upcoming[id] = &upcomingDraw{beacon: holdfast.Quicknet(), done: id != needing, loadedAt: time.Now()}
 		}
-		if b.refresh(t.Context()); b.needsRelays.Load() != (needing != 0) {
+		b.refresh(t.Context())
+		if b.needsRelays.Load() != (needing != 0) {
 			t.Errorf("with a draw of event %d: %v", needing, b.needsRelays.Load())
 		}
 	}
