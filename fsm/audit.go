@@ -39,7 +39,7 @@ func (m *Machine) auditDate(e *event, put *command.PutEvent) {
 // previous setting.
 func (m *Machine) undoCommand(cmd []byte) []byte {
 	e := m.event(command.EventOf(cmd))
-	if e == nil {
+	if e == nil || command.KindOf(cmd).IsClaim() {
 		return nil
 	}
 	var old command.Command

@@ -498,6 +498,7 @@ func TestAnOfferLastsUntilItsMailHasLeft(t *testing.T) {
 		mail := s.mailsFor(holdfast.NotificationBallotOffer)[0]
 		s.must(holdfast.OK, &command.AckEffect{Effect: mail.ID, Result: result, Amount: eur(0), ErrorCode: "450"})
 	}
+	report(holdfast.EffectPostponed)
 	s.wait(2 * payWithinMs)
 	equal(t, "the entry while its email is queued", s.entryStates(1), "offered")
 	for range 6 {
@@ -519,10 +520,20 @@ func TestAnOfferLastsUntilItsMailHasLeft(t *testing.T) {
 	equal(t, "the entry after the time to pay", s.entryStates(1), "missed")
 }
 
+func TestAnOfferExpiresOnTimeOnASiteThatSendsNoEmail(t *testing.T) {
+	s := newBallotShard(t)
+	s.enterMany(1, rowOfLeft)
+	s.decide()
+	s.wait(payWithinMs + 1000)
+	equal(t, "the entry after the time to pay", s.entryStates(1), "missed")
+}
+
 func TestAnOfferWaitsForItsMailForADay(t *testing.T) {
 	s := newBallotShard(t)
 	s.enterMany(1, rowOfLeft)
 	s.decide()
+	mail := s.mailsFor(holdfast.NotificationBallotOffer)[0]
+	s.must(holdfast.OK, &command.AckEffect{Effect: mail.ID, Result: holdfast.EffectPostponed, Amount: eur(0), ErrorCode: "450"})
 	s.m.FastForward(86_000e6, s.m.WallMs())
 	equal(t, "the entry within a day", s.entryStates(1), "offered")
 	s.m.FastForward(1000e6, s.m.WallMs())

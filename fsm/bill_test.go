@@ -12,7 +12,7 @@ import (
 // To save memory, an order has a separate orderDetails record only if its amounts differ from the sum of its seat
 // prices. This optimization must not affect views, snapshots or restores.
 func TestOrderTotalsAreStoredOnlyIfTheyDifferFromTheDefault(t *testing.T) {
-	equal(t, "bytes of an order", unsafe.Sizeof(orderRecord{}), 112)
+	equal(t, "bytes of an order", unsafe.Sizeof(orderRecord{}), 120)
 	equal(t, "bytes of a ticket", unsafe.Sizeof(ticketRecord{}), 64)
 	equal(t, "bytes of a ledger entry", unsafe.Sizeof(entryRecord{}), 240)
 	s := newSale(t)

@@ -212,7 +212,7 @@ func (sv *StateView) Takings(id holdfast.EventID, fromMs, untilMs int64) (all vi
 func (s *state) addSaleToTakings(o *orderRecord, details *orderDetails, add func(atMs int64, total view.CashierTotal)) {
 	e := s.eventOf(o)
 	credit := s.sumLinks(details).CreditMinor
-	sale := view.CashierTotal{Cashier: e.cashier(details.Cashier), By: o.Kind.String(), Orders: 1,
+	sale := view.CashierTotal{Cashier: e.cashier(o.Cashier), By: o.Kind.String(), Orders: 1,
 		SoldMinor: details.Quote.TotalMinor - credit}
 	for _, t := range s.ticketsOf(o) {
 		if !t.Extra {

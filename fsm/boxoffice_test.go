@@ -167,3 +167,16 @@ func TestReleasedAllocationDuringAPresale(t *testing.T) {
 	byStaff.Allocation = sponsor
 	equal(t, "unavailable", fmt.Sprint(s.must(holdfast.SeatHeld, byStaff).Unavailable), "[30]")
 }
+
+func TestAnExchangeWithoutPaymentNamesItsCashier(t *testing.T) {
+	s := newBoxOffice(t)
+	held := s.must(holdfast.OK, staffSeats(0))
+	order := held.Hold.Order()
+	s.authored([]string{"ann"}, &command.Sell{Hold: held.Hold, SaleKind: holdfast.SoldComplimentary, Amount: eur(0)})
+	other := staffSeats(1)
+	other.Change = command.OrderChange{Order: order, Tickets: []holdfast.TicketNumber{1}}
+	hold := s.must(holdfast.OK, other).Hold
+	s.authored([]string{"bob"}, &command.ChangeOrder{Order: order, Hold: hold, Waive: true})
+	equal(t, "the first cashier", s.orderOf(order).Cashier, "ann")
+	equal(t, "the second cashier", s.orderOf(hold.Order()).Cashier, "bob")
+}

@@ -137,8 +137,8 @@ func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDet
 func (c *checker) checkSaleKindOf(o *orderRecord, h *holdRecord, details *orderDetails) {
 	wrong := ""
 	switch {
-	case int(details.Cashier) > len(c.state.events[h.Event].life.Cashiers),
-		details.Cashier != 0 && !o.Kind.ByStaff() && details.Links == 0:
+	case int(o.Cashier) > len(c.state.events[h.Event].life.Cashiers),
+		o.Cashier != 0 && !o.Kind.ByStaff() && details.Links == 0:
 		wrong = "an invalid cashier"
 	case details.Invoiced && o.Kind != holdfast.SoldByInvoice, details.Payments != 0 && !o.Kind.ByStaff():
 		wrong = "payments that it cannot have"

@@ -154,7 +154,7 @@ func (m *Machine) OrderHistory(event holdfast.EventID, id holdfast.OrderID) (all
 	slices.SortStableFunc(all, func(a, b holdfast.HistoryEntry) int { return a.At.Compare(b.At) })
 	return slices.Insert(all, 0, holdfast.HistoryEntry{At: holdfast.WallTime(o.SoldAtMs), Kind: holdfast.HistoryBooked,
 		Ledger: holdfast.LedgerSale, AmountMinor: details.Quote.TotalMinor, Tickets: s.allTickets(o).numbers(),
-		Author: e.cashier(details.Cashier)}), true
+		Author: e.cashier(o.Cashier)}), true
 }
 
 // scanHistory returns the latest scans of an order's tickets, in the order of their arrival.

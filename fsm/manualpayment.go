@@ -26,7 +26,7 @@ const manualPaymentsMax = holdfast.PaymentsPerOrderMax + 1
 
 // paymentAtSale returns what was paid for an order when it was sold, or paid again. Its amount is 0 if nothing was.
 func (s *state) paymentAtSale(o *orderRecord, details *orderDetails) manualPayment {
-	p := manualPayment{AtMs: o.SoldAtMs, Cashier: details.Cashier, Method: holdfast.External,
+	p := manualPayment{AtMs: o.SoldAtMs, Cashier: o.Cashier, Method: holdfast.External,
 		AmountMinor: max(details.Quote.TotalMinor-s.sumLinks(details).CreditMinor, 0)}
 	switch {
 	case o.Payment != 0:

@@ -229,6 +229,7 @@ func (m *Machine) adoptEvents(from *Machine) {
 		}
 	}
 	from.rebuildIndexes(from.hashSeed)
+	m.state.hasEmailWorker = m.state.hasEmailWorker || from.state.hasEmailWorker // workers serve all shards
 	// Set the wall clocks of both shards to the later of the two, so that the event neither returns to an earlier phase
 	// nor misses a change that became due during the move.
 	m.state.wallMs = max(m.state.wallMs, from.state.wallMs)
@@ -355,6 +356,7 @@ func (s *state) withoutEvents() state {
 		wallMs:          s.wallMs,
 		restoreEpoch:    s.restoreEpoch,
 		lastEffectID:    s.lastEffectID,
+		hasEmailWorker:  s.hasEmailWorker,
 		clusterVersion:  s.clusterVersion,
 		commandOutcomes: s.commandOutcomes,
 		endedHolds:      s.endedHolds,

@@ -219,3 +219,12 @@ func TestMoveKnowsEveryFieldOfTheState(t *testing.T) {
 		}
 	}
 }
+
+func TestAMigratedEventTellsItsShardThatEmailIsSent(t *testing.T) {
+	from := newSale(t)
+	from.m.state.hasEmailWorker = true
+	from.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
+	to := shardWithNeighbour(t, 4)
+	equal(t, "the migration", move(from, to), holdfast.OK)
+	equal(t, "offers wait for their emails", to.m.state.hasEmailWorker, true)
+}

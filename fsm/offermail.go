@@ -74,5 +74,5 @@ func (m *Machine) awaitsItsMail(hold uint32) bool {
 		withinLimits := mail.Tries <= offerMailTriesMax && m.state.clock < mail.NotBefore+clockFromMs(offerMailWaitMsMax)
 		return offered == hold && mail.State == holdfast.EffectPending && withinLimits
 	}
-	return id.IsMailedOffer() && m.offerMails.Find(m.hashOffer(id), keepsIt) != 0
+	return m.state.hasEmailWorker && id.IsMailedOffer() && m.offerMails.Find(m.hashOffer(id), keepsIt) != 0
 }

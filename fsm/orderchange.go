@@ -506,8 +506,9 @@ func (m *Machine) completeChange(e *event, slot uint32, plan *changePlan, kind h
 	old := s.detailsOf(&origin)
 	details := orderDetails{Quote: plan.quote, MailHash: old.MailHash, Traits: old.Traits}
 	details.TicketVersion = old.TicketVersion // whoever has lost the purchase to a new address does not get it back
+	var cashier uint16
 	if plan.byStaff {
-		details.Cashier = e.cashierNumber(m.author)
+		cashier = e.cashierNumber(m.author)
 	}
 	if plan.tickets != 0 {
 		m.endExchangedTickets(plan)
@@ -522,7 +523,7 @@ func (m *Machine) completeChange(e *event, slot uint32, plan *changePlan, kind h
 	if payment != 0 {
 		ref = string(s.payments.At(payment).ref())
 	}
-	order := m.makeOrder(e, slot, orderRecord{Kind: kind, State: holdfast.OrderPaid}, details, ref)
+	order := m.makeOrder(e, slot, orderRecord{Cashier: cashier, Kind: kind, State: holdfast.OrderPaid}, details, ref)
 	m.giveOrderTo(e, slot, s.buyers.At(s.holds.At(origin.Hold).Buyer).ID)
 	m.joinPurchase(order, plan.order, plan.tickets)
 	m.passFunds(plan.order, order, plan.credit)

@@ -44,6 +44,7 @@ type state struct {
 	restoreEpoch       holdfast.RestoreEpoch // changes when the cluster is restored from a backup
 	pausedAfterRestore bool                  // true from a restore until payments are reconciled with the provider
 	lastEffectID       holdfast.EffectID
+	hasEmailWorker     bool // a worker has reported on an email; a site without one never empties its outbox
 
 	// These two are replaced, never changed.
 	subscribers  []string // the organizations with webhooks, sorted; "" is the operator
@@ -174,7 +175,7 @@ type holdRecord struct {
 }
 
 // orderRecord holds the fields of an order that are not in its holdRecord. Orders are never deleted, so they take most
-// of the memory in a long sale. To keep this record at 112 bytes, rarely used fields are in orderDetails. Orders are
+// of the memory in a long sale. To keep this record at 120 bytes, rarely used fields are in orderDetails. Orders are
 // stored in order of sale.
 type orderRecord struct {
 	SoldAtMs int64  // time of the sale, in Unix milliseconds
@@ -186,6 +187,7 @@ type orderRecord struct {
 	Receipt  uint32 // serial of the sale's receipt: see receipt.go; 0 if the order cost nothing
 	Person   uint32 // slot in state.persons of the buyer's data; derived, see personAt
 	Code     holdfast.OrderCode
+	Cashier  uint16            // who sold the order: see event.cashierNumber
 	Kind     holdfast.SaleKind // how it was paid
 	RefBytes uint8             // length of Ref
 	State    holdfast.OrderState
@@ -228,7 +230,6 @@ type orderDetails struct {
 	// TicketVersion starts at 0, and increases when the buyer's email address is corrected. Order links depend on
 	// it, and the buyer's tickets get new versions, so the links and codes that were mailed to the old address stop working.
 	TicketVersion uint16
-	Cashier       uint16 // who sold the order: see event.cashierNumber
 	Invoiced      bool   // it was sold with an open invoice: see invoiceDue
 	ChangeHolds   uint8  // how often its buyer has held seats for a change
 	MailRound     uint16 // see holdfast.Order; it wraps around

@@ -202,7 +202,7 @@ func (s *state) orderView(slot uint32) holdfast.Order {
 		Seats:          e.unitsOf(h, nil),
 		Amount:         e.money(details.Quote.TotalMinor),
 		SaleKind:       o.Kind,
-		Cashier:        e.cashier(details.Cashier),
+		Cashier:        e.cashier(o.Cashier),
 		Payment:        string(o.ref()),
 		Attempt:        h.Attempt,
 		SoldAt:         holdfast.WallTime(o.SoldAtMs),

@@ -175,11 +175,15 @@ func KeyOf(cmd []byte) holdfast.IdempotencyKey { return holdfast.IdempotencyKey(
 
 // IntentOf returns the kind of an encoded command, and a hash of its event and its body. So the hash is equal for commands
 // that say the same, whatever their ids and idempotency keys. Bytes that are too short for a command give zeros.
+// For a Sell, the id of its hold stands for the hash.
 func IntentOf(cmd []byte) (Kind, [16]byte) {
 	if len(cmd) < headerBytes || len(cmd) < bodyOffset(cmd) {
 		return 0, [16]byte{}
 	}
-	contents := binary.LittleEndian.AppendUint32(make([]byte, 0, 256), uint32(EventOf(cmd))) // on the stack, for a sale
+	if body := cmd[bodyOffset(cmd):]; KindOf(cmd) == KindSell && len(body) >= len(holdfast.HoldID{}) {
+		return KindSell, HoldOf(cmd) // a hold is sold once, so all that name it say the same
+	}
+	contents := binary.LittleEndian.AppendUint32(make([]byte, 0, 256), uint32(EventOf(cmd)))
 	sum := sha256.Sum256(append(contents, cmd[bodyOffset(cmd):]...))
 	return KindOf(cmd), [16]byte(sum[:])
 }

@@ -4,12 +4,12 @@ package auditlog
 
 import (
 	"cmp"
-	"encoding/binary"
 	"slices"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/container"
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
@@ -42,14 +42,14 @@ type Log struct {
 
 	byEvent        index[holdfast.EventID]
 	byOrganization index[string]
-	// byIntent sums the bytes of the records by the first bits of their intents. So it is an upper bound for any repeats,
+	// byIntent sums the bytes of the records by a hash of their intents. So it is an upper bound for any repeats,
 	// which saves nearly every Add a look through its group.
 	byIntent *[intentBuckets]int
 }
 
 const intentBuckets = 4096
 
-func bucketOf(intent [16]byte) uint16 { return binary.LittleEndian.Uint16(intent[:]) % intentBuckets }
+func bucketOf(intent [16]byte) uint64 { return container.HashID(0, intent) % intentBuckets }
 
 type share struct {
 	organization string

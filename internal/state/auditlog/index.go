@@ -33,8 +33,9 @@ func (x *index[K]) add(key K, r *Record) {
 
 func (x index[K]) remove(key K, r *Record) {
 	list := x[key]
-	at := 0
-	if list[0] != r {
+	// A full log drops one of its oldest records. Comparing pointers finds it without loading any other.
+	at := slices.Index(list[:min(len(list), 16)], r)
+	if at < 0 {
 		at = firstFrom(list, r.WallMs)
 		at += slices.Index(list[at:], r)
 	}

@@ -32,6 +32,7 @@ type model struct {
 	hashRequested bool           // the current entry has a HashState command
 
 	epoch        holdfast.RestoreEpoch
+	sendsEmail   bool            // a worker has reported on one
 	subscribers  map[string]bool // organizations with webhooks; "" is the operator
 	disconnected map[string]bool // payment accounts
 	suspended    bool            // after a restore, until it is reconciled

@@ -136,6 +136,7 @@ func (m *model) ackEffect(e *modelEvent, c *command.AckEffect) holdfast.Outcome 
 	if p != nil {
 		p.ref = cmp.Or(p.ref, c.Payment)
 	}
+	m.sendsEmail = m.sendsEmail || x.kind == holdfast.EffectReceipt
 	switch {
 	case c.Result == holdfast.EffectDone:
 		m.effectDone(x)

@@ -285,7 +285,7 @@ func (m *model) offeredBy(mail *modelEffect) (h *modelHold) {
 func (m *model) isMailQueued(h *modelHold) bool {
 	return h.id.IsMailedOffer() && slices.ContainsFunc(m.allEffects(), func(x *modelEffect) bool {
 		isLate := x.tries > 24 || x.notBefore.Add(24*time.Hour) <= m.clock
-		return m.offeredBy(x) == h && !x.dead && !isLate
+		return m.sendsEmail && m.offeredBy(x) == h && !x.dead && !isLate
 	})
 }
 
