@@ -209,6 +209,9 @@ func checkLeftovers(name, source string) (violations []string) {
 		if mark == fieldByName && strings.HasSuffix(name, "_test.go") {
 			continue // tests may look into types of other packages
 		}
+		if mark == fieldByName && name == "internal/web/page/compiled/expression.go" {
+			continue // templates name their fields in text, and this does what text/template does with them
+		}
 		if m := mark.FindString(source); m != "" {
 			violations = append(violations, fmt.Sprintf("%s: %q: %s", name, m, instead))
 		}

@@ -163,3 +163,12 @@ var offlineWorker = sync.OnceValue(func() []byte {
 	script, _ := StaticFiles.ReadFile("static/offline.js") // it is compiled in
 	return shrink(script)
 })
+
+var assetAction = regexp.MustCompile(`\{\{asset "([^"]+)"\}\}`)
+
+// inline replaces each {{asset "NAME"}} in the source of a template by the file's address.
+func (a *assets) inline(source string) string {
+	return assetAction.ReplaceAllStringFunc(source, func(action string) string {
+		return a.urls[assetAction.FindStringSubmatch(action)[1]]
+	})
+}

@@ -22,7 +22,7 @@ func pages(t testing.TB, c page.Config) *page.Pages {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return p
+	return p.OnlyCompiled()
 }
 
 func render(t testing.TB, p *page.Pages, s sample.State) string {

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
+	"github.com/holdfast-db/holdfast/internal/web/page/compiled"
 )
 
 //go:embed templates
@@ -36,7 +37,12 @@ type Pages struct {
 	testMode bool
 	locale   *locale.Locale
 	assets   map[*locale.Locale]*assets
-	pages    map[*locale.Locale]map[string]*template.Template
+	pages    map[*locale.Locale]map[string]pageTemplate
+}
+
+// pageTemplate is a *compiled.Template, or its stricter form in a test.
+type pageTemplate interface {
+	Execute(b *bytes.Buffer, data any) error
 }
 
 // pageNames lists the pages. Each has a template of the same name.
@@ -73,7 +79,7 @@ var parseStandard = sync.OnceValues(func() (*Pages, error) { return parseAll("")
 
 // parseAll fills in the assets and templates of every language. They never change afterwards.
 func parseAll(suffix string) (*Pages, error) {
-	p := &Pages{assets: map[*locale.Locale]*assets{}, pages: map[*locale.Locale]map[string]*template.Template{}}
+	p := &Pages{assets: map[*locale.Locale]*assets{}, pages: map[*locale.Locale]map[string]pageTemplate{}}
 	served := map[string]asset{}
 	for _, l := range locale.All {
 		a, err := newAssets(suffix, l, served)
@@ -89,7 +95,7 @@ func parseAll(suffix string) (*Pages, error) {
 }
 
 // parseTemplates translates and parses the templates of all pages.
-func parseTemplates(l *locale.Locale, a *assets) (map[string]*template.Template, error) {
+func parseTemplates(l *locale.Locale, a *assets) (map[string]pageTemplate, error) {
 	parse := func(t *template.Template, name string) (*template.Template, error) {
 		source, err := templateFiles.ReadFile("templates/" + name + ".html")
 		if err != nil {
@@ -106,16 +112,16 @@ func parseTemplates(l *locale.Locale, a *assets) (map[string]*template.Template,
 	if err != nil {
 		return nil, err
 	}
-	pages := map[string]*template.Template{}
+	pages := map[string]pageTemplate{}
 	for _, name := range pageNames {
 		own, err := shared.Clone()
 		if err == nil {
-			own, err = parse(own.Funcs(template.FuncMap{"shared": sharedParts(own)}), name)
+			own, err = parse(own, name)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s in %s: %w", name, l.Name, err)
 		}
-		pages[name] = own
+		pages[name] = compiled.New(own.Lookup("frame"), funcs(l))
 	}
 	return pages, nil
 }
@@ -178,12 +184,16 @@ type content struct {
 	V        any
 }
 
+var buffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
+
 // write renders into memory first, so that a template error does not send half a page with status 200.
 func (p *Pages) write(w io.Writer, name string, f *Frame, v any) error {
 	f.Locale = cmp.Or(f.Locale, p.locale)
 	f.Theme = cmp.Or(f.Theme, p.site.Look(f.Locale))
-	var b bytes.Buffer
-	if err := p.pages[f.Locale][name].ExecuteTemplate(&b, "frame", content{
+	b := buffers.Get().(*bytes.Buffer)
+	defer buffers.Put(b)
+	b.Reset()
+	if err := p.pages[f.Locale][name].Execute(b, content{
 		Frame:    f,
 		Page:     name,
 		TestMode: p.testMode,

@@ -58,10 +58,10 @@ func funcs(l *locale.Locale) template.FuncMap {
 			id, _, _ := strings.Cut(secret, "_secret_")
 			return id
 		},
-		"fields": templateFields,
-		"venue":  newVenue,
-		"add":    func(a, b uint32) uint64 { return uint64(a) + uint64(b) },
-		"upto":   oneTo,
+		"fields":  templateFields,
+		"venue":   newVenue,
+		"plusOne": func(n uint32) uint64 { return uint64(n) + 1 },
+		"upto":    oneTo,
 	}
 }
 
