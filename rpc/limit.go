@@ -41,12 +41,16 @@ const (
 // buyers' names and forwards the data to a user's download as it goes.
 const reportDurationMax = 20 * time.Minute
 
+// streamWorkers is how many goroutines are reused for calls, with the stacks that they have grown. Further calls get new ones.
+const streamWorkers = 32
+
 // limitOptions returns the gRPC options that enforce the limits above. MaxConnectionAge is deliberately unset: closing
 // a busy connection would leave the client without the outcomes of its commands. The flow-control windows have a fixed
 // size, because gRPC would otherwise send pings to estimate the bandwidth and adjust them.
 func limitOptions() []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.MaxConcurrentStreams(query.CallsPerConnMax),
+		grpc.NumStreamWorkers(streamWorkers),
 		grpc.MaxRecvMsgSize(receiveBytesMax),
 		grpc.MaxSendMsgSize(sendBytesMax),
 		grpc.MaxHeaderListSize(headerBytesMax),

@@ -47,13 +47,14 @@ func (c *Client) ParseWebhook(body []byte, signature string) (payment.WebhookEve
 	case len(body) > webhookBytesMax:
 		return forged("the body is larger than any webhook from Stripe")
 	}
-	signedWith := slices.IndexFunc(secrets, func(secret payment.Secret) bool {
-		return webhook.ValidatePayloadIgnoringTolerance(body, signature, secret.Reveal()) == nil
-	})
-	if signedWith < 0 {
+	passes := func(validate func(body []byte, header, secret string) error) bool {
+		return slices.ContainsFunc(secrets, func(secret payment.Secret) bool { return validate(body, signature, secret.Reveal()) == nil })
+	}
+	isRecent := passes(webhook.ValidatePayload)
+	if !isRecent && !passes(webhook.ValidatePayloadIgnoringTolerance) {
 		return forged("the signature does not match any webhook secret")
 	}
-	if c.signedInFuture(signature) || webhook.ValidatePayload(body, signature, secrets[signedWith].Reveal()) != nil {
+	if !isRecent || c.signedInFuture(signature) {
 		return payment.WebhookEvent{}, &payment.Error{Kind: payment.Forged, Op: op, Err: payment.ErrWebhookTime}
 	}
 	var event webhookEvent
