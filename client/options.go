@@ -27,8 +27,8 @@ const _ = uint(TimeoutDefault-conn.TimeoutDefault) + uint(conn.TimeoutDefault-Ti
 func WithTimeout(d time.Duration) Option { return Option(conn.WithTimeout(d)) }
 
 // WithBatchDelay trades latency for CPU time, in this process and in the nodes. A busy client then sends its callers'
-// requests at intervals, so that more of them share a call and a log entry. The interval is d/2, or d if the
-// cluster answers slowly. A request that follows a pause is sent at once. The default, 0, never waits.
+// requests at intervals, so that more of them share a call and a log entry. The interval follows the
+// round-trip time, from d/16 to d. A request that follows a pause is sent at once. The default, 0, never waits.
 func WithBatchDelay(d time.Duration) Option { return Option(conn.WithBatchDelay(d)) }
 
 // WithLogger sets the logger for background activity, such as leader changes. By default nothing is logged.

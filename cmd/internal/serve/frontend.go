@@ -156,7 +156,7 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	f.Client = c
 	f.Dependencies = dependency.NewMonitor(f.Logger)
 	f.endpoints = a.Endpoints
-	f.CPUBusy = new(resources.CPUMeter).Busy
+	f.NewCPUMeter = func() func() float64 { return new(resources.CPUMeter).Busy }
 	f.SiteSells = reachability.AskSite(f.PublicURL)
 	if f.Identity, err = a.OpenIdentity(f.Logger); err != nil {
 		return err

@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -25,7 +26,7 @@ type Inputs struct {
 	VacanciesLimitedBy holdfast.LimitedBy
 
 	Report // what the frontends measured in the last second
-	// BatchWait is the part of Report.HoldLatency for which a hold waits for its batch at any load. It says nothing about the
+	// BatchWait is the part of Report.HoldLatency for which a hold may wait for its batch. It says nothing about the
 	// servers, and so does not lower the gain.
 	BatchWait time.Duration
 }
@@ -34,16 +35,17 @@ type Inputs struct {
 const (
 	// HoldGoal is the 90th-percentile latency of holds at the frontends at which the rate of admission stops rising.
 	HoldGoal = 60 * time.Millisecond
-	// FrontendBatchWait is Inputs.BatchWait for a frontend that sends a batch every 16 ms.
-	FrontendBatchWait = 14 * time.Millisecond
+	// FrontendBatchWait is Inputs.BatchWait for a frontend that sends a batch every 48 ms, as a busy one does.
+	FrontendBatchWait = 43 * time.Millisecond
 	checkoutGoal      = 1500 * time.Millisecond // the same for checkouts, which include a call to the payment provider
 	// On slow networks and disks the goal for holds is this multiple of the fastest hold, if that is more.
 	fastestHoldFactor = 3
 
 	cpuGoal = 0.9 // share of time in which the frontends' machines should work
-	// However busy they are, the gain and the arrivals a second stay above these, since other programs may be the cause.
+	// However busy they are, the gain and the arrivals a second stay above these, since other programs or a rush of
+	// new visitors may be the cause. Slow holds still lower both.
 	busyGain  = 0.7
-	busyFloor = 8
+	busyFloor = 16
 
 	initialRate = 100 // arrivals a second that are allowed before the servers have shown what they can do
 	gainMax     = 2   // the rate is at most this multiple of the throughput
@@ -147,6 +149,8 @@ func (c *Controller) Step(in Inputs, elapsed time.Duration) (count int, limitedB
 	}
 	c.showUp.add(float64(in.ArrivedTotal)-float64(c.last.ArrivedTotal), in.due()-c.last.due(), dt)
 	c.pay.add(float64(in.PaymentsTotal)-float64(c.last.PaymentsTotal), in.ended()-c.last.ended(), dt)
+	// One busy second is often a garbage collection, which takes all idle time but gives way to other work.
+	cpuBusy := min(in.CPUBusy, (in.CPUBusy+cmp.Or(c.last.CPUBusy, in.CPUBusy))/2)
 	c.last = in
 	c.HoldLatency = c.holds.median(in.HoldLatency)
 	checkoutLatency := c.checkouts.median(in.CheckoutLatency)
@@ -159,12 +163,12 @@ func (c *Controller) Step(in Inputs, elapsed time.Duration) (count int, limitedB
 	}
 	c.floor = min(max(c.floor*math.Pow(g, dt/seconds), 1), initialRate)
 	floor := c.floor
-	if in.CPUBusy > 0 {
+	if cpuBusy > 0 {
 		latencyRoom := min((g-1)/(fullRoomGain-1), 1)
 		// A frontend cannot time how long a request waited for the CPU before it was read, or in a proxy beside it.
-		g = min(g, max(math.Pow((1-in.CPUBusy)/(1-cpuGoal), 0.25), busyGain))
+		g = min(g, max(math.Pow((1-cpuBusy)/(1-cpuGoal), 0.25), busyGain))
 		// Idle CPU time can serve its share of the initial rate, on top of what is being served.
-		cpuRoom := 1 - in.CPUBusy/cpuGoal
+		cpuRoom := 1 - cpuBusy/cpuGoal
 		floor = min(floor, max(c.throughput*min(g, 1)+initialRate*cpuRoom, busyFloor))
 		if latencyRoom > 0 && cpuRoom > 0 {
 			// The gain alone needs half a minute to get from a low throughput to a high one.

@@ -189,3 +189,21 @@ func TestIdleMachinesWithFastHoldsSpeedUpQuickly(t *testing.T) {
 		}
 	}
 }
+
+func TestOneBusySecondCountsByHalf(t *testing.T) {
+	rateAfter := func(busy ...float64) float64 {
+		c := Resume(Inputs{}, Handover{Rate: 200})
+		in := Inputs{Report: Report{HoldLatency: time.Millisecond}}
+		for _, in.CPUBusy = range busy {
+			in.ArrivedTotal += 100
+			c.Step(in, time.Second)
+		}
+		return c.Rate
+	}
+	if got, want := rateAfter(0.75, 1), rateAfter(0.875, 0.875); got != want {
+		t.Errorf("after one busy second: got %v, want %v", got, want)
+	}
+	if got, want := rateAfter(1, 0.75), rateAfter(0.75, 0.75); got != want {
+		t.Errorf("after it has passed: got %v, want %v", got, want)
+	}
+}

@@ -16,9 +16,6 @@ import (
 // BatchMethod is a gRPC method that answers several requests at once.
 type BatchMethod[Q, A any] struct {
 	RequestsMax int // in one call
-	// Intervals is how many of the pacer's intervals pass between two calls of a busy client; 0 means 1. Use more for
-	// requests that are few, dear and in no hurry.
-	Intervals int
 	// Call sends the requests to one member, and returns one answer for each, in order. An error applies to all.
 	Call func(ctx context.Context, cc *grpc.ClientConn, requests []Q) ([]A, error)
 }
@@ -119,7 +116,7 @@ func (m *BatchMethod[Q, A]) Ask(ctx context.Context, c *Conn, cc *grpc.ClientCon
 
 // sendTimeAfter returns the earliest time for the next call after one that starts now.
 func (b *batcher[Q, A]) sendTimeAfter(now time.Time) time.Time {
-	return b.conn.pacer.next(now, max(b.Intervals, 1)).Add(b.conn.pacer.readDelay())
+	return b.conn.pacer.next(now).Add(b.conn.pacer.readDelay())
 }
 
 // handOver starts a goroutine that sends the waiting requests. If there are none, it marks the batcher as idle.

@@ -84,12 +84,18 @@ func TestRequestsThatArriveDuringACallShareTheNext(t *testing.T) {
 
 func TestABusyClientSendsAtIntervalsThatFollowTheRoundTrip(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const delayMax = 160 * time.Millisecond
+		const delayMax = 640 * time.Millisecond
 		d := newDoubler(t, WithBatchDelay(delayMax))
-		for _, c := range []struct{ roundTrip, interval time.Duration }{
-			{time.Millisecond, delayMax / 2}, {70 * time.Millisecond, delayMax / 2}, {90 * time.Millisecond, delayMax},
-			{time.Minute, delayMax}, {time.Millisecond, delayMax / 2},
+		for _, c := range []struct {
+			roundTrip  time.Duration
+			backlogged bool
+			interval   time.Duration
+		}{
+			{time.Millisecond, false, delayMax / 16}, {70 * time.Millisecond, false, delayMax / 8},
+			{90 * time.Millisecond, false, delayMax / 4}, {time.Minute, false, delayMax},
+			{time.Millisecond, true, delayMax}, {time.Millisecond, false, delayMax / 16},
 		} {
+			d.conn.SetBacklogged(c.backlogged)
 			for range 50 {
 				d.conn.pacer.observe(c.roundTrip)
 			}

@@ -14,7 +14,12 @@ import (
 type pacer struct {
 	intervalMax time.Duration // 0: never wait
 	roundTrip   atomic.Int64  // of batches of commands, in nanoseconds; smoothed as in RFC 6298
+	backlogged  atomic.Bool   // see Conn.SetBacklogged
 }
+
+// SetBacklogged says whether work is held back because the CPUs are busy, as a waiting room does. Round trips then stay short
+// although the machines are at their limit, so a client with WithBatchDelay uses its longest interval.
+func (c *Conn) SetBacklogged(backlogged bool) { c.pacer.backlogged.Store(backlogged) }
 
 func (p *pacer) enabled() bool { return p.intervalMax > 0 }
 
@@ -24,18 +29,23 @@ func (p *pacer) observe(took time.Duration) {
 	p.roundTrip.Store(smoothed + (int64(min(took, p.intervalMax))-smoothed)/8)
 }
 
-// interval returns intervalMax if that is at most two round trips, or else its half.
+// interval returns the shortest of intervalMax/16, /8, /4, /2 and /1 that is longer than a round trip. Each divides the next,
+// so clients with different intervals still send together.
 func (p *pacer) interval() time.Duration {
-	if p.intervalMax > 2*time.Duration(p.roundTrip.Load()) {
-		return p.intervalMax / 2
+	if p.backlogged.Load() {
+		return p.intervalMax
 	}
-	return p.intervalMax
+	interval := p.intervalMax / 16
+	for interval > 0 && interval < p.intervalMax && interval <= time.Duration(p.roundTrip.Load()) {
+		interval *= 2
+	}
+	return interval
 }
 
-// next returns the earliest time for the next batch after one that is sent now: the next multiple of so many intervals
+// next returns the earliest time for the next batch after one that is sent now: the next multiple of the interval
 // on the wall clock. So a process wakes once for all its batches, and those of several processes reach the leader together.
-func (p *pacer) next(now time.Time, intervals int) time.Time {
-	period := time.Duration(intervals) * p.interval()
+func (p *pacer) next(now time.Time) time.Time {
+	period := p.interval()
 	if period <= 0 {
 		return now
 	}

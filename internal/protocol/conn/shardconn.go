@@ -122,7 +122,7 @@ func (sc *shardConn) sendLoop() {
 		// queue their next commands before the next batch is built. With 256 callers on two cores, this raises
 		// throughput by about 20%.
 		runtime.Gosched()
-		nextSend = sc.conn.pacer.next(time.Now(), 1)
+		nextSend = sc.conn.pacer.next(time.Now())
 		if priority := sc.sendBatch(stream, linger); priority && sc.conn.pacer.enabled() {
 			sc.sendBatch(stream, linger) // the other commands must not wait for the next interval
 		}

@@ -47,7 +47,7 @@ const (
 	// refreshInterval is how often an event's settings are reloaded. Prices and rules may change during the sale.
 	refreshInterval = 5 * time.Second
 	readTimeout     = 5 * time.Second // for one read from the cluster
-	// revisitWindow is the time within which an offloaded event must be requested again to enter the cache.
+	// revisitWindow is the time within which a finished event must be requested again to enter the cache.
 	revisitWindow = 10 * time.Second
 	visitedMax    = 10_000
 	// draftReloadPause is the minimum time between two reads that requests for drafts cause.
@@ -67,7 +67,7 @@ type Cache struct {
 	byID    map[holdfast.EventID]*Event
 	loading map[string]*pendingLoad
 
-	visited cache.Cache[holdfast.EventID, bool] // the offloaded events that were requested within revisitWindow
+	visited cache.Cache[holdfast.EventID, bool] // the finished events that were requested within revisitWindow
 
 	draftLock        chan struct{} // held by reloadDraft
 	draftReadEndedAt time.Time     // guarded by draftLock
@@ -222,10 +222,10 @@ func (c *Cache) runLoad(l *pendingLoad, ref holdfast.EventRef) {
 	c.byID[event.ID] = l.event
 }
 
-// isRarelyVisited notes a visit, and reports whether it is the first in a while to an offloaded event. Such a visit is
-// answered from one read. A crawler would otherwise fill the cache with watches, each of which makes a node load a file.
+// isRarelyVisited notes a visit, and reports whether it is the first in a while to a finished event. Such a visit is
+// answered from one read. A crawler would otherwise fill the cache with watches, each of which costs messages or a file.
 func (c *Cache) isRarelyVisited(event *view.Event) bool {
-	if !event.Offloaded {
+	if !event.Offloaded && !event.Over {
 		return false
 	}
 	_, again := c.visited.Get(event.ID)

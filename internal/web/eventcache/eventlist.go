@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -19,9 +20,10 @@ type EventList struct {
 	ctx     context.Context // cancelled when the server closes
 	now     func() time.Time
 
-	readLock   chan struct{} // held while the copy is updated; take it before mu
-	lookupLock chan struct{} // held while names are looked up; take it before mu
-	missedAt   time.Time     // when a lookup last had an unknown name; guarded by lookupLock
+	readLock     chan struct{} // held while the copy is updated; take it before mu
+	lookupLock   chan struct{} // held while names are looked up; take it before mu
+	nextLookupAt time.Time     // see lookupPause; guarded by lookupLock
+	backlogged   atomic.Bool   // visitors wait for their turn while the cores are busy
 
 	mu             sync.RWMutex // guards the fields below
 	listing        *Listing     // nil until a read succeeds

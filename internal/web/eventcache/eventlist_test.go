@@ -142,7 +142,7 @@ func TestWrongNamesCostTheDirectoryLittle(t *testing.T) {
 					if _, err := k.Find(t.Context(), name); !errors.Is(err, holdfast.NotFound) {
 						t.Errorf("%s: %v", name, err)
 					}
-					if took := time.Since(at); took > 2*(pauseAfterMiss+c.delay) {
+					if took := time.Since(at); took > 2*(lookupPause+c.delay) {
 						t.Errorf("%s took %v", name, took)
 					}
 					time.Sleep(10 * time.Millisecond)
@@ -151,7 +151,7 @@ func TestWrongNamesCostTheDirectoryLittle(t *testing.T) {
 		}
 		all.Wait()
 		// Each pause allows one read of the names, and one of the list's changes.
-		if asked, most := c.leaderReadCount()-before, 2*int(time.Since(began)/pauseAfterMiss+1); asked > most {
+		if asked, most := c.leaderReadCount()-before, 2*int(time.Since(began)/lookupPause+1); asked > most {
 			t.Errorf("the directory was asked %d times in %v, want %d at most", asked, time.Since(began), most)
 		}
 
@@ -271,6 +271,28 @@ func TestOutdatedListHidesNoEvent(t *testing.T) {
 		c.leaderless = false
 		if got := names(t, k); !slices.Equal(got, []string{"old"}) {
 			t.Errorf("from the leader, at which the event is deleted: %v", got)
+		}
+	})
+}
+
+func TestACrawlerOfOffloadedEventsGivesWayToASale(t *testing.T) {
+	withEventList(t, func(t *testing.T, c *fakeDirectory, k *EventList) {
+		c.offload(c.add("last-year"))
+		for _, step := range []struct {
+			name       string
+			backlogged bool
+			pauses     time.Duration
+		}{{"last-year", false, 0}, {"last-year", true, 3}, {"old", true, 0}} {
+			k.backlogged.Store(step.backlogged)
+			began := time.Now()
+			for range 4 {
+				if _, err := k.Find(t.Context(), step.name); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if got := time.Since(began) / lookupPause; got != step.pauses {
+				t.Errorf("%+v: got %d pauses", step, got)
+			}
 		}
 	})
 }

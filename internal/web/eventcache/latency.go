@@ -57,6 +57,24 @@ func (l *Latencies) take() (count uint32, p90, fastest time.Duration) {
 	return uint32(len(took)), took[(len(took)-1)*9/10], fastest
 }
 
+// backlogDetector finds out when visitors wait for their turn while the cores are busy. The frontend then sends fewer and larger
+// batches, and slows crawlers down. That lowers the load, so the state lasts for backlogSeconds.
+type backlogDetector struct{ secondsLeft int }
+
+const (
+	backlogCPUPercent = 70
+	backlogSeconds    = 5
+)
+
+// observe takes the measurements of one second, and reports whether there is a backlog.
+func (d *backlogDetector) observe(reports []accountReport, cpuPercent uint8) bool {
+	d.secondsLeft = max(d.secondsLeft-1, 0)
+	if cpuPercent >= backlogCPUPercent && slices.ContainsFunc(reports, func(r accountReport) bool { return r.isMoving }) {
+		d.secondsLeft = backlogSeconds
+	}
+	return d.secondsLeft > 0
+}
+
 // ReportLatencies sends this frontend's request latencies to the shard leaders once a second, until the server closes.
 //
 // paymentsPerSecond returns a payment account's limit, or 0 if it is unknown. The reports divide this limit equally
@@ -65,13 +83,16 @@ func (l *Latencies) take() (count uint32, p90, fastest time.Duration) {
 func (c *Cache) ReportLatencies(
 	frontendName string, paymentsPerSecond func(account string) float64, cpuBusy func() float64, observe func(time.Duration),
 ) {
+	var backlog backlogDetector
 	for range timing.Ticks(c.ctx, time.Second) {
 		reports, movingQueues, slowestHold := c.takeLatencies()
 		observe(slowestHold)
-		if len(reports) == 0 {
-			continue
+		var cpuPercent uint8
+		if len(reports) > 0 {
+			cpuPercent = uint8(math.Ceil(100 * cpuBusy()))
 		}
-		cpuPercent := uint8(math.Ceil(100 * cpuBusy()))
+		c.backlogged.Store(backlog.observe(reports, cpuPercent))
+		conn.Of(c.cfg.Client).SetBacklogged(c.backlogged.Load())
 		for _, r := range reports {
 			r.CPUPercent = cpuPercent
 			r.Frontend = frontendName
@@ -89,13 +110,14 @@ func (c *Cache) ReportLatencies(
 // accountReport is an event's report, with the payment account whose limit applies.
 type accountReport struct {
 	query.LatencyReport
-	account string
-	isFree  bool // the event takes no payments, so it has no limit and needs no share of one
+	account  string
+	isFree   bool // the event takes no payments, so it has no limit and needs no share of one
+	isMoving bool // its queue has waiting visitors, and is neither paused nor sold out
 }
 
 func newAccountReport(e *Event) accountReport {
 	rules := &e.Spec().PaymentRules
-	return accountReport{query.LatencyReport{Event: e.Ref}, rules.Account, !rules.Enabled()}
+	return accountReport{LatencyReport: query.LatencyReport{Event: e.Ref}, account: rules.Account, isFree: !rules.Enabled()}
 }
 
 // shareOfLimit returns the orders a minute that the provider allows the event, or 0 for no limit.
@@ -128,11 +150,11 @@ func (c *Cache) takeLatencies() (reports []accountReport, movingQueues map[strin
 			}
 			continue
 		}
-		moving := v.Queue.Joined > uint32(v.Queue.CalledUpTo) && !v.Queue.Paused && !v.NoneLeft()
-		if moving && !r.isFree {
+		r.isMoving = v.Queue.Joined > uint32(v.Queue.CalledUpTo) && !v.Queue.Paused && !v.NoneLeft()
+		if r.isMoving && !r.isFree {
 			movingQueues[r.account]++
 		}
-		if moving || r.Holds+r.Checkouts > 0 {
+		if r.isMoving || r.Holds+r.Checkouts > 0 {
 			reports = append(reports, r)
 		}
 	}

@@ -14,9 +14,10 @@ import (
 
 // This file finds an event by its name. One that is new or offloaded is not in the Listing, and needs a read.
 
-// pauseAfterMiss is the minimum time between a lookup in which the leader has denied a name, and the next one. It keeps requests with
-// wrong names from overloading the cluster.
-const pauseAfterMiss = 200 * time.Millisecond
+// lookupPause is the minimum time between a lookup in which the leader has denied a name, and the next one. It keeps requests with
+// wrong names from overloading the cluster. While a sale is short of CPU time, it follows every lookup: the page of an offloaded
+// event costs as much as half an order, and crawlers open one after another.
+const lookupPause = 200 * time.Millisecond
 
 // A lookup asks the cluster for the names of all requests that have arrived before it began.
 type lookup struct {
@@ -84,7 +85,7 @@ func (l *EventList) runLookup(shared *lookup) {
 	default:
 		defer close(shared.done)
 	}
-	time.Sleep(time.Until(l.missedAt.Add(pauseAfterMiss)))
+	time.Sleep(time.Until(l.nextLookupAt))
 	l.mu.Lock()
 	l.nextLookup = nil
 	l.mu.Unlock()
@@ -108,8 +109,8 @@ func (l *EventList) runLookup(shared *lookup) {
 		return
 	}
 	shared.missErr = apierror.NotFound("event")
-	if slices.ContainsFunc(names, func(name string) bool { return shared.events[name].ID == 0 }) {
-		l.missedAt = time.Now()
+	if l.backlogged.Load() || slices.ContainsFunc(names, func(name string) bool { return shared.events[name].ID == 0 }) {
+		l.nextLookupAt = time.Now().Add(lookupPause)
 	}
 	// Any other name than that of an offloaded event is that of a new event, or may be that of a new show.
 	if slices.ContainsFunc(names, func(name string) bool { return shared.events[name].OffloadedAt.IsZero() }) {

@@ -35,7 +35,7 @@ import (
 
 // BatchDelayMax is the value of client.WithBatchDelay for a frontend's client. A buyer's step waits for at most three
 // batches, and this long only if the machines are busy.
-const BatchDelayMax = 32 * time.Millisecond
+const BatchDelayMax = 48 * time.Millisecond
 
 // Config configures a frontend. All fields that are not marked as required may be left zero.
 type Config struct {
@@ -104,9 +104,9 @@ type Config struct {
 	LeaderTimeout time.Duration
 	// Now returns the current time. If nil, the system clock is used.
 	Now func() time.Time
-	// CPUBusy returns the share of time, from 0 to 1, in which the machine's cores have worked since the last call. One
-	// goroutine calls it. If nil, waiting rooms follow latency alone.
-	CPUBusy func() float64
+	// NewCPUMeter makes a function that returns the share of time, from 0 to 1, in which the machine's cores have worked
+	// since its last call. If nil, waiting rooms and load shedding follow latency alone.
+	NewCPUMeter func() func() float64
 	// SiteSells may be nil: see reachability.Reporter.
 	SiteSells func(context.Context) bool
 	// StaticSuffix lets tests imitate another build: see page.Config.
@@ -144,8 +144,9 @@ func (c Config) withDefaults() Config {
 	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	c.Printer = cmp.Or(c.Printer, &ticket.Printer{Log: c.Logger})
 	c.readTimeout = cmp.Or(c.readTimeout, readTimeout)
-	if c.CPUBusy == nil {
-		c.CPUBusy = func() float64 { return 0 }
+	if c.NewCPUMeter == nil {
+		unknown := func() float64 { return 0 }
+		c.NewCPUMeter = func() func() float64 { return unknown }
 	}
 	if c.Now == nil {
 		c.Now = time.Now

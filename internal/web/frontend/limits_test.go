@@ -28,7 +28,7 @@ func TestClassesAreShedInOrder(t *testing.T) {
 		join, wait, view, hold int
 	}{{0, 200, 200, 200, 403}, {70, 429, 200, 200, 403}, {80, 429, 429, 200, 403}, {90, 429, 429, 429, 403}, {100, 429, 429, 429, 429}} {
 		for s.gate.InFlight() < c.busy {
-			must(t, s.gate.Enter(overload.Buyer, netip.Addr{}))
+			must(t, s.gate.Enter(t.Context(), overload.Buyer, netip.Addr{}))
 		}
 		b.api(s, "GET", "/api/v1/events/evening", nil).want(c.view)
 		b.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).want(c.wait)

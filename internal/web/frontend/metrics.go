@@ -29,6 +29,8 @@ func (s *Server) registerMetrics() {
 	s.gauge("events", "Events that are watched.", nil,
 		func() float64 { return float64(len(s.events.Cached())) })
 
+	s.gauge("arrivals_waiting", "Requests of new visitors that are delayed because the machine's cores are saturated.", nil,
+		func() float64 { return float64(s.gate.WaitingArrivals()) })
 	s.gauge("joins_waiting", "Joins that wait for their batch.", nil,
 		s.sumOfJoins(func(j queue.JoinStats) uint64 { return uint64(j.Backlog) }))
 	s.counter("join_batches_total", "Committed batches of joins.", nil,

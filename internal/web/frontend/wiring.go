@@ -83,6 +83,7 @@ func (s *Server) buildShared() {
 	cfg := &s.cfg
 	limits := &cfg.Limits
 	s.gate.Capacity = int64(limits.InFlightMax)
+	s.gate.WaitingMax = int64(limits.ConnsMax) / 3 // buyers must still get connections
 	failedPerHour := limits.AddressFailedPaymentsPerHour / float64(limits.Frontends)
 	s.holds = overload.NewHoldLimiter(failedPerHour/3600, max(int(failedPerHour), 1))
 	s.brands = brand.NewCache(cfg.Client, cfg.Theme)

@@ -1,7 +1,7 @@
 // Package overload protects a frontend from more requests than it can answer, and from visitors who take more than
 // their share.
 //
-//	Gate            refuses (sheds) requests under high load, the least important Class first
+//	Gate            delays new visitors under high load, and refuses (sheds) the least important Class first
 //	Listener        limits open connections
 //	Buckets         limits the request rate of each key, such as a buyer
 //	NetworkBuckets  limits the request rate of each IP network
@@ -13,6 +13,7 @@
 package overload
 
 import (
+	"context"
 	"math"
 	"net/netip"
 	"sync/atomic"
@@ -56,11 +57,14 @@ var retryAfter = [Staff]time.Duration{
 // Gate decides whether the frontend handles a request or rejects it. It limits the number of requests in flight. When
 // the CPU is saturated, it also limits the rate of low-priority requests (every Class below Buyer).
 type Gate struct {
-	Capacity int64 // maximum number of requests in flight
+	Capacity   int64 // maximum number of requests in flight
+	WaitingMax int64 // maximum number of delayed arrivals; each has a connection, and costs no CPU time
+
 	inFlight atomic.Int64
 	shed     [classCount]atomic.Uint64 // number of refused requests, by class
 	networks NetworkUsage
 	throttle throttle
+	arrivals arrivalQueue
 }
 
 // requestsPerNetworkMin is how many concurrent requests an IP network may have even if little capacity is free.
@@ -68,13 +72,16 @@ const requestsPerNetworkMin = 8
 
 // Enter admits a request, or returns an error if the frontend is too busy. Call Leave when an admitted request ends.
 // One IP network may use at most a quarter of the free capacity, so that it cannot block others by reading its
-// responses slowly.
-func (g *Gate) Enter(c Class, from netip.Addr) error {
+// responses slowly. A request of the class Arrival may first wait for some seconds: see arrivals.go.
+func (g *Gate) Enter(ctx context.Context, c Class, from netip.Addr) error {
 	// Staff and internal requests are always admitted. They are not counted, so that slow ones cannot lock out buyers.
 	if c >= Staff {
 		return nil
 	}
 	if !g.throttle.allow(c, time.Now()) {
+		return g.Refuse(c)
+	}
+	if c == Arrival && !g.arrivals.wait(ctx, from, g.WaitingMax) {
 		return g.Refuse(c)
 	}
 	inFlight := g.inFlight.Add(1)
@@ -93,6 +100,17 @@ func (g *Gate) Leave(c Class, from netip.Addr) {
 	}
 	g.inFlight.Add(-1)
 	g.networks.Release(from, 1)
+}
+
+// Demote applies the limits of the class Arrival to an admitted request that turns out to be a new visitor's.
+func (g *Gate) Demote(ctx context.Context, from netip.Addr) error {
+	resume := g.Suspend(from) // while it waits, it must not take the capacity of others
+	defer resume()
+	err := g.Enter(ctx, Arrival, from)
+	if err == nil {
+		g.Leave(Arrival, from)
+	}
+	return err
 }
 
 // Suspend stops counting a request as in flight until resume is called. Streams use it, since they last for minutes and

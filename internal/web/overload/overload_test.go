@@ -50,7 +50,7 @@ func TestGateShedsClassesInOrder(t *testing.T) {
 	admitted := map[Class]int{}
 	for range 200 {
 		for _, c := range []Class{Buyer, Viewer, Waiter, Arrival} {
-			if g.Enter(c, netip.Addr{}) == nil {
+			if g.Enter(t.Context(), c, netip.Addr{}) == nil {
 				admitted[c]++
 			}
 		}
@@ -59,14 +59,14 @@ func TestGateShedsClassesInOrder(t *testing.T) {
 		t.Errorf("admitted: %v", admitted)
 	}
 	for range 1000 {
-		if err := errors.Join(g.Enter(Internal, netip.Addr{}), g.Enter(Staff, netip.Addr{})); err != nil {
+		if err := errors.Join(g.Enter(t.Context(), Internal, netip.Addr{}), g.Enter(t.Context(), Staff, netip.Addr{})); err != nil {
 			t.Fatalf("a health check or an organizer is refused: %v", err)
 		}
 	}
 	last := time.Hour
 	for _, c := range SheddableClasses() {
 		var e *holdfast.Error
-		if !errors.As(g.Enter(c, netip.Addr{}), &e) || g.Shed(c) == 0 || e.RetryAfter <= 0 || e.RetryAfter >= last {
+		if !errors.As(g.Enter(t.Context(), c, netip.Addr{}), &e) || g.Shed(c) == 0 || e.RetryAfter <= 0 || e.RetryAfter >= last {
 			t.Errorf("%s: %d refused with %v, the class before it retries after %v", c, g.Shed(c), e, last)
 		}
 		last = e.RetryAfter

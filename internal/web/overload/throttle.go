@@ -12,7 +12,7 @@ import (
 const (
 	// Holds count as slow if their p90 latency exceeds this. It is well above the goal of admission, so that the waiting
 	// room slows down before any visitor is refused.
-	slowHoldLatency = 150 * time.Millisecond
+	slowHoldLatency = 250 * time.Millisecond
 	// The CPU counts as saturated if more than 10% of runnable goroutines wait for it longer than schedulerDelayMax.
 	schedulerDelayMax = 2 * time.Millisecond
 	// rateFloor is the lowest rate to which a priority class of requests is throttled, in requests per second. A lower

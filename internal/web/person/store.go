@@ -48,7 +48,6 @@ func (s Store) Person(ctx context.Context, event holdfast.EventRef, hold holdfas
 var (
 	putKeys = &conn.BatchMethod[*api.PutPersonKeyRequest, *api.PersonKeyResponse]{
 		RequestsMax: keysPerCall,
-		Intervals:   keyIntervals,
 		Call: func(ctx context.Context, cc *grpc.ClientConn,
 			keys []*api.PutPersonKeyRequest) ([]*api.PersonKeyResponse, error) {
 			answer, err := api.NewPersonsClient(cc).Put(ctx, &api.PutPersonKeysRequest{Keys: keys})
@@ -57,7 +56,6 @@ var (
 	}
 	getKeys = &conn.BatchMethod[*api.GetPersonKeyRequest, *api.PersonKeyResponse]{
 		RequestsMax: keysPerCall,
-		Intervals:   keyIntervals,
 		Call: func(ctx context.Context, cc *grpc.ClientConn,
 			keys []*api.GetPersonKeyRequest) ([]*api.PersonKeyResponse, error) {
 			answer, err := api.NewPersonsClient(cc).Keys(ctx, &api.PersonKeysRequest{Keys: keys})
@@ -67,10 +65,6 @@ var (
 )
 
 const keysPerCall = 1000
-
-// keyIntervals spaces the calls further apart than batches of commands. Each goes to every member, and a write costs a
-// sync there, but an order adds only one key to it.
-const keyIntervals = 3
 
 // PutPersonKey stores an encryption key for personal data on the disks of a majority of the members. Storing the same
 // key again changes nothing. If the hold's data was erased, errors.Is(err, holdfast.ErrErased) is true.

@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/web/botcheck"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
-	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/present"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
@@ -175,10 +174,9 @@ func (s *Service) joinForm(r *server.Request, holdWish HoldWishFunc) error {
 	// Under overload, new visitors are refused before those who already wait. Both use this form, and the route has the
 	// priority of waiting visitors, so check the stricter limit for new visitors here.
 	if _, waiting := s.EntryEvenIfExpired(p); !waiting {
-		if err := s.cfg.Gate.Enter(overload.Arrival, r.Address); err != nil {
+		if err := s.cfg.Gate.Demote(r.Context(), r.Address); err != nil {
 			return err
 		}
-		s.cfg.Gate.Leave(overload.Arrival, r.Address)
 	}
 	if p.Event.Spec().Queue.Identity == eventspec.ByLink && p.Visitor.Account.Kind != eventspec.ByLink {
 		err := s.cfg.SignIn.SendConfirmation(r, "/e/"+url.PathEscape(p.Event.Ref.Name)+"/queue")

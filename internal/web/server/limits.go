@@ -35,14 +35,15 @@ func (s *Server) guard(limits Limits, next Handler) http.HandlerFunc {
 			}
 			r.Body = &bufferedBody{Reader: bytes.NewReader(body), end: cmp.Or(err, io.EOF)}
 		}
-		if err := s.cfg.Gate.Enter(c, r.Address); err != nil {
+		wait, withinLimit := perAddress.Take(r.Address)
+		if err := s.enter(r, c, withinLimit); err != nil {
 			if err := s.shed(r, c, err); err != nil {
 				r.fail(err)
 			}
 			return
 		}
 		defer s.cfg.Gate.Leave(c, r.Address)
-		if wait, ok := perAddress.Take(r.Address); !ok {
+		if !withinLimit {
 			r.fail(r.LimitExceeded(wait, "too_many_requests",
 				"too many requests from your address; nothing was changed"))
 			return
@@ -51,6 +52,14 @@ func (s *Server) guard(limits Limits, next Handler) http.HandlerFunc {
 			r.fail(err)
 		}
 	}
+}
+
+// enter asks the gate. A request over its address's rate limit must not take a turn from the arrivals that wait.
+func (s *Server) enter(r *Request, c overload.Class, withinLimit bool) error {
+	if !withinLimit && c == overload.Arrival && s.cfg.Gate.WaitingArrivals() > 0 {
+		return s.cfg.Gate.Refuse(c)
+	}
+	return s.cfg.Gate.Enter(r.Context(), c, r.Address)
 }
 
 // shed responds to a request that was rejected because of overload. Rejecting must be cheaper than serving, so the

@@ -94,6 +94,9 @@ func (s *Service) personalEventView(p *server.PageRequest) page.EventView {
 		v.Join = s.cfg.Queue.JoinFormView(p)
 	}
 	v.NoWaitlist = !s.mayJoinWaitlist(p, v.InQueue)
+	if p.View.Event.Offloaded { // it has no holds, and a node would load its file to say so
+		return v
+	}
 	if h, ok := s.OpenHold(p); ok {
 		v.Hold = present.Hold(p, h)
 		if v.Hold.PayByMs == 0 {

@@ -13,7 +13,7 @@ func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("GET /signin/link", server.Arrival, s.signInByLink)
 	routes.Add("POST /signin/link", server.Arrival, s.linkForm)
 	routes.Add("POST /signin/code", server.Arrival, s.codeForm)
-	routes.Add("GET /api/v1/events/{event}/challenge", server.Arrival, s.cfg.Bots.GetChallenge)
+	routes.Add("GET /api/v1/events/{event}/challenge", server.Viewer, s.cfg.Bots.GetChallenge) // a checkout may need one
 	routes.Add("POST /api/v1/events/{event}/email-confirmation", server.Arrival, s.postConfirmation)
 	routes.Add("POST /api/v1/events/{event}/email-confirmation/code", server.Arrival, s.postConfirmationCode)
 	return routes
