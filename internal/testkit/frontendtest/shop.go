@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
@@ -40,10 +41,11 @@ const tick = 50 * time.Millisecond
 
 // Shop is a frontend on loopback that sells tickets for one event, with the sandbox as payment provider.
 type Shop struct {
-	URL      string
-	Event    holdfast.EventRef
-	Provider *sandbox.Server
-	Secrets  *clustersecret.Secrets
+	URL         string
+	Event       holdfast.EventRef
+	Provider    *sandbox.Server
+	ProviderURL string
+	Secrets     *clustersecret.Secrets
 	// Mailbox has the mails of the frontends and the outbox. Only a shop with a ballot sends any.
 	Mailbox mail.Mailbox
 
@@ -52,6 +54,8 @@ type Shop struct {
 	client    *client.Client
 	frontends []*frontend.Server
 	ahead     atomic.Int64 // of the frontends' clock, in nanoseconds
+
+	providerLimits payment.RateLimits
 
 	mu     sync.Mutex // guards paused
 	paused bool
@@ -64,15 +68,8 @@ type Shop struct {
 // sends requests to two frontends in turn. Their scripts and style sheets differ, like those of two builds.
 func New(tb testing.TB, proxy string, spec eventspec.Spec, options ...func(*checkout.ProviderInfo)) *Shop {
 	tb.Helper()
-	s := &Shop{tb: tb, cluster: testcluster.New(tb, testcluster.Config{})}
-	s.Event = s.cluster.LoadEvent(spec)
-	s.client = s.cluster.Client()
-	s.paused = !spec.Queue.Enabled // there is nobody to admit
-	if spec.Queue.Enabled {
-		s.must(queue.Open(tb.Context(), s.client, s.Event))
-		s.must(conn.Of(s.client).Send(tb.Context(), s.Event, &command.Draw{}))
-	}
-
+	s := &Shop{tb: tb}
+	s.start(proxy, spec, options)
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	tb.Cleanup(func() {
@@ -80,6 +77,26 @@ func New(tb testing.TB, proxy string, spec eventspec.Spec, options ...func(*chec
 		running.Wait()
 	})
 	running.Go(func() { s.run(ctx) })
+	return s
+}
+
+// NewStill starts a shop in which little happens by itself, so that its work can be counted. Its clock and its queue move only
+// through Cluster, and its payment provider has no rate limit to speak of.
+func NewStill(tb testing.TB, spec eventspec.Spec) *Shop {
+	s := &Shop{tb: tb, providerLimits: payment.RateLimits{ReadsPerSecond: 100_000, WritesPerSecond: 100_000}}
+	s.start("", spec, nil)
+	return s
+}
+
+func (s *Shop) start(proxy string, spec eventspec.Spec, options []func(*checkout.ProviderInfo)) {
+	s.cluster = testcluster.New(s.tb, testcluster.Config{})
+	s.Event = s.cluster.LoadEvent(spec)
+	s.client = s.cluster.Client()
+	s.paused = !spec.Queue.Enabled // there is nobody to admit
+	if spec.Queue.Enabled {
+		s.must(queue.Open(s.tb.Context(), s.client, s.Event))
+		s.must(conn.Of(s.client).Send(s.tb.Context(), s.Event, &command.Draw{}))
+	}
 
 	var secret secretfile.Secret
 	rand.Read(secret[:])
@@ -96,18 +113,17 @@ func New(tb testing.TB, proxy string, spec eventspec.Spec, options ...func(*chec
 		handlers = s.mailHandlers(cfg.Persons)
 	}
 	cfg.Payments = s.payments(options, handlers, cfg.Persons)
+	cfg.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}
 	if proxy == "" {
 		s.URL = "http://" + s.serve(cfg)
-		return s
+		return
 	}
-	p := proxytest.New(tb)
+	p := proxytest.New(s.tb)
 	s.URL = p.URL
 	cfg.PublicURL = p.URL
-	cfg.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}
 	other := cfg
 	other.StaticSuffix = "\n"
 	p.Start(proxy, [2]string{s.serve(cfg), s.serve(other)})
-	return s
 }
 
 // serve starts a frontend, and returns its host and port.
@@ -129,6 +145,9 @@ func (s *Shop) serve(cfg frontend.Config) string {
 	})
 	return address
 }
+
+// Cluster returns the shop's cluster.
+func (s *Shop) Cluster() *testcluster.Cluster { return s.cluster }
 
 // Client returns a client of the shop's cluster.
 func (s *Shop) Client() *client.Client { return s.client }
@@ -184,10 +203,14 @@ func (s *Shop) mailHandlers(vault *person.Vault) map[holdfast.EffectKind]settlem
 // The payments method starts the sandbox payment provider on loopback, and returns a checkout.Payments that uses it.
 func (s *Shop) payments(options []func(*checkout.ProviderInfo),
 	handlers map[holdfast.EffectKind]settlement.EffectHandler, vault *person.Vault) checkout.Payments {
-	sandboxServer, err := sandbox.New(sandbox.Config{})
+	sandboxServer, err := sandbox.New(sandbox.Config{
+		ReadsPerSecond:  s.providerLimits.ReadsPerSecond,
+		WritesPerSecond: s.providerLimits.WritesPerSecond,
+	})
 	s.must(err)
 	s.Provider = sandboxServer
 	web := httptest.NewServer(sandboxServer.Handler())
+	s.ProviderURL = web.URL
 	s.tb.Cleanup(func() {
 		web.Close()
 		sandboxServer.Close()
@@ -199,6 +222,7 @@ func (s *Shop) payments(options []func(*checkout.ProviderInfo),
 		Client:         s.client,
 		Provider:       provider,
 		Name:           "frontendtest",
+		RateLimits:     s.providerLimits,
 		ReconcileEvery: -1,
 		Handlers:       handlers,
 		Traits:         vault.AccountKey,
