@@ -293,6 +293,13 @@ func (c *Cache) EvictIdle() {
 	}
 }
 
+// IfCached returns the event, or nil if it is not in the cache. It does not count as a use.
+func (c *Cache) IfCached(id holdfast.EventID) *Event {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return c.byID[id]
+}
+
 // Cached returns all events that are currently in the cache.
 func (c *Cache) Cached() []*Event {
 	c.mu.RLock()

@@ -54,6 +54,40 @@ func TestClassesAreShedInOrder(t *testing.T) {
 	}
 }
 
+func TestVisitorsWhoWaitOrBuyAreNoArrivals(t *testing.T) {
+	g := newTestCluster(t, queuedSpec("evening"))
+	s := g.serve(func(c *Config) { c.Limits.InFlightMax = 100 })
+	if got, limit := s.gate.WaitingMax, int64(s.cfg.Limits.ConnsMax); got == 0 || got > limit/2 {
+		t.Errorf("%d arrivals may wait, want some, and at most half of the %d connections", got, limit)
+	}
+	buyer := newBrowser(t)
+	buyer.join(s)
+	s.admit(1)
+	buyer.poll(s)
+	buyer.hold(s, bestSeats(1))
+	waiter := newBrowser(t)
+	token := waiter.join(s).Token
+	forger := newBrowser(t)
+	forger.setCookie(s, &http.Cookie{Name: queuehttp.TokenCookie(g.event.ID), Value: strings.ToUpper(token), Path: "/"})
+
+	for _, c := range []struct {
+		busy                  int64
+		forger, waiter, buyer int
+	}{{70, 429, 200, 200}, {90, 429, 429, 200}} {
+		for s.gate.InFlight() < c.busy {
+			must(t, s.gate.Enter(t.Context(), overload.Buyer, netip.Addr{}))
+			defer s.gate.Leave(overload.Buyer, netip.Addr{})
+		}
+		for _, path := range []string{"/e/evening", "/api/v1/events"} {
+			forger.get(s, path).want(c.forger)
+			waiter.get(s, path).want(c.waiter)
+			buyer.get(s, path).want(c.buyer)
+		}
+		buyer.api(s, "GET", "/api/v1/events/evening/queue/challenge", nil).want(429)
+		buyer.api(s, "POST", "/api/v1/events/evening/queue", queuehttp.JoinQueueRequest{}).want(429)
+	}
+}
+
 func TestLimitsOfOneAddress(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve(behindProxy, func(c *Config) {

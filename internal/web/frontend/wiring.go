@@ -108,6 +108,7 @@ func (s *Server) buildShared() {
 		ReturnTo:       cfg.ReturnTo,
 		Gate:           &s.gate,
 		Rates:          cmp.Or(cfg.rates, limits.rates()),
+		ClassOfVisitor: func(r *server.Request) overload.Class { return s.queue.ClassOfVisitor(r) }, // s.queue is set later
 		CrowdAddress:   s.rehearsals.VisitorAddress,
 		Registry:       s.registry,
 		Tracer:         cfg.Tracer,

@@ -13,9 +13,9 @@ import (
 func (s *Service) Routes(holdWish HoldWishFunc) (routes server.Routes) {
 	routes.Add("GET /api/v1/keys", server.Viewer, s.publicKeys)
 	routes.Add("GET /api/v1/events/{event}/draw", server.Arrival, s.getDraw)
-	routes.Add("GET /api/v1/events/{event}/queue/challenge", server.Arrival, s.getChallenge)
+	routes.Add("GET /api/v1/events/{event}/queue/challenge", server.Join, s.getChallenge)
 	routes.Add("GET /api/v1/events/{event}/queue", server.Waiter, s.getQueue)
-	routes.Add("POST /api/v1/events/{event}/queue", server.Arrival, s.joinQueue)
+	routes.Add("POST /api/v1/events/{event}/queue", server.Join, s.joinQueue)
 	routes.Add("GET /api/v1/events/{event}/queue/entry", server.Waiter, s.getQueueEntry)
 	routes.Add("DELETE /api/v1/events/{event}/queue/entry", server.Waiter, s.leaveQueue)
 	routes.Add("POST /api/v1/events/{event}/queue/activity", server.Buyer, s.postActivity)

@@ -3,6 +3,7 @@ package queuehttp
 import (
 	"errors"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
@@ -75,6 +77,29 @@ func (s *Service) ParseToken(text string, event *eventcache.Event) (queue.Token,
 		return queue.Token{}, queue.ErrTokenInvalid // the token is for an earlier phase's queue
 	}
 	return t, err
+}
+
+// ClassOfVisitor returns Buyer if the browser has a valid token of an admitted entry, Waiter if it has another valid
+// token, and otherwise Arrival. It looks only at events that this frontend has cached.
+func (s *Service) ClassOfVisitor(r *server.Request) overload.Class {
+	class := overload.Arrival
+	cookies := slices.DeleteFunc(r.Cookies(), func(c *http.Cookie) bool { return !strings.HasPrefix(c.Name, cookieToken) })
+	for _, c := range cookies[:min(len(cookies), tokenCookiesMax)] {
+		id, _ := strconv.ParseUint(strings.TrimPrefix(c.Name, cookieToken), 10, 64) // no event has the id 0
+		event := s.cfg.Events.IfCached(holdfast.EventID(id))
+		if event == nil {
+			continue
+		}
+		token, err := s.ParseToken(c.Value, event)
+		if err != nil || token.Expired(s.cfg.Now()) {
+			continue
+		}
+		if token.State == queue.TokenAdmitted {
+			return overload.Buyer
+		}
+		class = overload.Waiter
+	}
+	return class
 }
 
 // IssueToken gives the visitor a new token with the entry's current state.

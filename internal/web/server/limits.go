@@ -21,7 +21,6 @@ import (
 // if any, as the response. It reads the request body first, so that slow uploads do not count toward the concurrency
 // limit.
 func (s *Server) guard(limits Limits, next Handler) http.HandlerFunc {
-	c := limits.class
 	perAddress := s.perAddress[limits.rate]
 	return func(w http.ResponseWriter, from *http.Request) {
 		r := s.NewRequest(w, from)
@@ -36,6 +35,10 @@ func (s *Server) guard(limits Limits, next Handler) http.HandlerFunc {
 			r.Body = &bufferedBody{Reader: bytes.NewReader(body), end: cmp.Or(err, io.EOF)}
 		}
 		wait, withinLimit := perAddress.Take(r.Address)
+		c := limits.class
+		if withinLimit && c < limits.classMax && s.cfg.ClassOfVisitor != nil {
+			c = min(max(c, s.cfg.ClassOfVisitor(r)), limits.classMax)
+		}
 		if err := s.enter(r, c, withinLimit); err != nil {
 			if err := s.shed(r, c, err); err != nil {
 				r.fail(err)

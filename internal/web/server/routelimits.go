@@ -11,6 +11,7 @@ import (
 // makes them, and Server.Handler refuses a route without them. There is no value that means "unlimited".
 type Limits struct {
 	class        overload.Class
+	classMax     overload.Class // the highest to which Config.ClassOfVisitor raises a request
 	rate         Rate
 	bodyBytesMax int64
 	handlerReads bool // see ReadByHandler
@@ -25,7 +26,7 @@ func NewLimits(class overload.Class, rate Rate, bodyBytesMax int64) Limits {
 	if rate < VisitorRate || rate >= rateEnd || bodyBytesMax < 1 || bodyBytesMax > bodyBytesCeiling {
 		panic("server: a route needs a rate limit and a size limit")
 	}
-	return Limits{class: class, rate: rate, bodyBytesMax: bodyBytesMax}
+	return Limits{class: class, classMax: class, rate: rate, bodyBytesMax: bodyBytesMax}
 }
 
 // ReadByHandler returns the same limits for a route whose body is not read in advance. Its handler can then check the
@@ -35,12 +36,20 @@ func (l Limits) ReadByHandler() Limits {
 	return l
 }
 
+func (l Limits) raisedUpTo(class overload.Class) Limits {
+	l.classMax = class
+	return l
+}
+
 // ShortBodyBytesMax is enough for any form or API request of a visitor.
 const ShortBodyBytesMax = 16 << 10
 
 // The limits of most routes, named after their class.
 var (
-	Arrival = NewLimits(overload.Arrival, VisitorRate, ShortBodyBytesMax)
+	// Join has the class Arrival for every visitor, so that one queue entry does not help to get another sooner.
+	Join = NewLimits(overload.Arrival, VisitorRate, ShortBodyBytesMax)
+	// Arrival is for what mostly new visitors request. Those who wait or buy keep their own class.
+	Arrival = Join.raisedUpTo(overload.Buyer)
 	Waiter  = NewLimits(overload.Waiter, VisitorRate, ShortBodyBytesMax)
 	Viewer  = NewLimits(overload.Viewer, VisitorRate, ShortBodyBytesMax)
 	Buyer   = NewLimits(overload.Buyer, VisitorRate, ShortBodyBytesMax)

@@ -52,6 +52,8 @@ type Config struct {
 	Tracer   *tracing.Tracer
 	Log      *slog.Logger
 	Now      func() time.Time
+	// ClassOfVisitor returns the priority that a request's cookies prove, without any I/O. It may be nil.
+	ClassOfVisitor func(*Request) overload.Class
 	// CrowdAddress returns the imagined address of a visitor in a rehearsal. It may be nil.
 	CrowdAddress func(http.ResponseWriter, *http.Request) (_ netip.Addr, isOfCrowd bool)
 }
