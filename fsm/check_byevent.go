@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// checkByEvent checks that the indexes of byevent.go find exactly what a scan of the whole shard finds.
+// checkByEvent checks that the indexes of read_byevent.go find exactly what a scan of the whole shard finds.
 func (c *checker) checkByEvent() {
 	s := &c.state
 	orders := map[uint16][]uint32{}

@@ -9,7 +9,7 @@ import (
 )
 
 // This file checks invariant I14: each ticket is one that its buyer's code, turn, phase and limits allow, at a price
-// that they allow. It states the rules again, and does not call entitlement.go.
+// that they allow. It states the rules again, and does not call hold_entitlement.go.
 //
 // The shard keeps no history of an event's rules, and a hold keeps what it has when they change. So the check covers
 // the holds and orders that were made under the present terms: see event.termsVersion. It also leaves out those whose

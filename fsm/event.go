@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file creates an event, and stores its spec (seats, prices and rules). update.go decides which changes are allowed.
+// This file creates an event, and stores its spec (seats, prices and rules). event_update.go decides which changes are allowed.
 
 // Spec returns an event's description, which must not be modified, or nil if the shard does not have the event.
 func (m *Machine) Spec(id holdfast.EventID) *eventspec.Spec {

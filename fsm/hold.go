@@ -14,7 +14,7 @@ import (
 // general-admission place, or an extra such as parking. Tickets are all units except extras. A slot is the number of a
 // record (hold, buyer, access code) in its table; slot 0 means none.
 //
-// Each command first checks every reason for a refusal, and only then changes the state. entitlement.go decides which
+// Each command first checks every reason for a refusal, and only then changes the state. hold_entitlement.go decides which
 // tickets a hold may have, and at which prices.
 
 // hold reserves all selected seats for the buyer, or none of them. The command's id becomes the id of the new hold.

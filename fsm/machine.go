@@ -1,47 +1,3 @@
-// Package fsm is the state machine of a shard. Every hold, payment and sale is decided here. Machine.Apply applies the
-// entries of the shard's log in order, and the result depends on these entries alone: the package has no clock, no
-// randomness, no I/O, no goroutines, and no dependence on map order. So replicas that applied the same entries have the
-// same state, and their snapshots are equal byte for byte.
-//
-// # The life of a seat
-//
-//	free ──Hold──▶ held ──BeginPayment──▶ paying ──Sell──▶ sold
-//
-// A hold reserves seats for one buyer until a deadline. If the buyer pays in time, the hold becomes an order. Otherwise
-// it expires, and its seats are free again. holdtable.go lists all states and transitions.
-//
-// Besides numbered seats, an event can sell general-admission places and extras such as parking. The code calls all
-// three "units", and numbers them with one type, holdfast.SeatIndex.
-//
-// # Time
-//
-// Log entries carry two kinds of time. The hold clock counts elapsed time, and stops while the shard has no leader.
-// Deadlines use it, so that an outage expires no hold. The wall clock is the leader's time of day. It is used for
-// dates, such as the opening of a sale.
-//
-// # Effects
-//
-// The state machine cannot call the payment provider or send an email. Instead it stores a task, called an effect, in a
-// table called the outbox. A worker in a frontend executes the effect, and reports the result with another command.
-//
-// # Errors
-//
-// If a command cannot be executed, it changes nothing, and its holdfast.Outcome says why. An inconsistent state means a
-// bug or broken hardware, so Apply panics with an *invariant.Error. The caller must then stop this replica.
-//
-// # Files
-//
-// Each topic has a file of its name, such as refund.go, cancel.go or waitlist.go. Start with these:
-//
-//	state.go      the data that a shard stores
-//	commands.go   Apply, and the table that maps each command to its handler
-//	hold.go       creating, changing and releasing holds; package seating picks the seats
-//	checkout.go   beginning a payment; sell.go makes the order
-//	answers.go    the answer to each read
-//	snapshot.go   writing and loading snapshots
-//	check.go      checking all invariants
-//
-// The scripts in testdata show each rule as a list of commands with their expected results.
 package fsm
 
 import (
@@ -104,7 +60,7 @@ type Machine struct {
 
 	// Timers and counters. They are rebuilt from the state when a snapshot is loaded.
 	holdTimers      container.Wheel         // the deadlines of holds, by slot
-	sessionTimers   container.Wheel         // expiry timers of shopping sessions: see session.go
+	sessionTimers   container.Wheel         // expiry timers of shopping sessions: see queue_session.go
 	nextScheduledMs int64                   // next scheduled change on the wall clock; 0: none
 	dueEffects      container.PriorityQueue // slots of the effects that are due, the most urgent first
 	delayedEffects  container.Wheel         // slots of the effects that are due later
@@ -124,7 +80,7 @@ type Machine struct {
 
 	expiredHoldCount uint64 // number of holds that expired since New or Restore
 
-	listingChanges  *changelog.Log                      // see listing.go
+	listingChanges  *changelog.Log                      // see read_listing.go
 	listingVersions map[holdfast.EventID]listingVersion // of each event's last entry there
 
 	hashSeed uint64 // seed of the lookup tables; it affects their layout, but no result

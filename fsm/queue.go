@@ -12,7 +12,7 @@ import (
 )
 
 // This file implements an event's waiting room: opening the queue, joining it, and the draw that orders it.
-// advancequeue.go decides when visitors get their turn, session.go handles their time in the shop, and waitlist.go
+// queue_advance.go decides when visitors get their turn, queue_session.go handles their time in the shop, and waitlist.go
 // offers seats that become free again.
 //
 // A waiting visitor needs no record in the shard. Each visitor is identified by a key. A frontend collects the keys of
@@ -23,7 +23,7 @@ import (
 // The draw is a lottery among the N visitors who join before a cut-off time. It is not a shuffle: a visitor's position
 // is a hash of their key and the draw's public seed, reduced to the range 0 to N-1. So each browser can compute its own
 // position. Visitors who get the same position have their turn together. Later visitors follow in order of arrival.
-// Package draw defines the hashes, and network.go bounds the weight of a network with many visitors.
+// Package draw defines the hashes, and queue_network.go bounds the weight of a network with many visitors.
 
 // openQueue creates the event's queue and publishes a hash of the draw's secret, so that the secret cannot be changed
 // later. Visitors can join at once, or from the scheduled opening time.

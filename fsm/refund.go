@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file decides what a refund gives back, and records money that goes back without a request. refundrecord.go follows
+// This file decides what a refund gives back, and records money that goes back without a request. refund_record.go follows
 // the money from there.
 
 // refund records a refund of tickets or of an amount. Their seats go back on sale at once, without waiting for the money

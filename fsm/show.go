@@ -1,7 +1,7 @@
 package fsm
 
 // This file joins the dates of a show. Each date is an event of its own, and the directory puts them all on one shard.
-// They count a buyer's tickets and the uses of codes together. orderchange.go exchanges tickets between them. See
+// They count a buyer's tickets and the uses of codes together. order_exchange.go exchanges tickets between them. See
 // docs/decisions/0076-dates-of-a-show.md.
 
 import (

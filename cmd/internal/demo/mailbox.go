@@ -14,8 +14,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
-	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 // This file has the mailbox of "demo --ballot", in which a person reads the code that confirms their address, and their

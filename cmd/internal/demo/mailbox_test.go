@@ -7,8 +7,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/email"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
-	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 func TestTheMailboxShowsAMailWithItsLinks(t *testing.T) {

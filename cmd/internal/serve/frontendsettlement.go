@@ -27,8 +27,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
-	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 // This file connects a frontend to the payment provider or to its settlement frontends, and starts its background

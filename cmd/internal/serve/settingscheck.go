@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/selftest"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/store/backup"
-	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 

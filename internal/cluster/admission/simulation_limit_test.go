@@ -2,7 +2,7 @@ package admission_test
 
 import "github.com/holdfast-db/holdfast/fsm/holdfast"
 
-// machineLimit models the limits that a real shard puts on admissions from the waiting room (see fsm/advancequeue.go).
+// machineLimit models the limits that a real shard puts on admissions from the waiting room (see fsm/queue_advance.go).
 // Admissions are capped by the maximum number of shoppers and by the remaining tickets. But if tickets remain and no
 // one is choosing seats, at least one visitor is admitted.
 

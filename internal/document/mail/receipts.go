@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/receipt"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
-	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 // ReceiptsConfig configures Receipts. The fields up to OrderLink are required.

@@ -14,8 +14,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/internal/input/venue"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
-	"github.com/holdfast-db/holdfast/internal/web/apierror"
-	"github.com/holdfast-db/holdfast/internal/web/budget"
+	"github.com/holdfast-db/holdfast/internal/process/budget"
+	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
 // This file receives the editor's forms, which may be large, and the files in them. Files stay in memory.

@@ -11,10 +11,10 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
+	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
-	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
 // This file allows, lists and stops rehearsals. Package rehearsalhttp carries them out.

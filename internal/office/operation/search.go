@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/ordersearch"
+	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
-	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
 // This file searches the orders of all events. The shards' indexes say which events have a code or a whole address. Names

@@ -2,8 +2,8 @@ package operation
 
 import (
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
-	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
 func init() { handleChange(organizer.RecallTicket, recallTicket, showOrder) }

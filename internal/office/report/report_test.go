@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
-	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 // theatre is a test event with 10 % fees, 20 % tax on top of the prices, child prices, parking, one question for

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/email"
+	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
-	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
 // MailRequest asks for a sign-in code by mail.

@@ -23,7 +23,7 @@ const (
 )
 
 // table has one row for each kind of command: its number, struct and name, the roles that may send it, and its flags.
-// The handlers that execute the commands are listed in fsm/commands.go.
+// The handlers that execute the commands are listed in fsm/machine_commands.go.
 var table = [256]row{
 	KindHold:         claim("hold", (*Decoder).Hold, sellers, keyed|shopping),
 	KindSwap:         claim("swap", (*Decoder).Swap, sellers, keyed|shopping),

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/store/backup"
-	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
 // Four people buy from two organizations, and three are erased between three backups. Whichever backup is restored, and

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/email"
-	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
 // This file has the words from which people and titles are made. All addresses are in domains that are kept for examples.

@@ -135,7 +135,7 @@ var notOfAShard = []holdfast.Outcome{
 }
 
 // beyondTheModel lists the outcomes that need a far larger hall than the model can search. So the machine must never give
-// them here. fsm/wish_test.go reaches them.
+// them here. fsm/hold_wish_test.go reaches them.
 var beyondTheModel = []holdfast.Outcome{holdfast.SearchTooLong, holdfast.SearchDeferred}
 
 func shardKinds() []command.Kind {

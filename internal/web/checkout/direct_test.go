@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/internal/payment"
-	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
 // For each kind of provider error, the HTTP status, retry advice and message must match the table in docs/operating/providers.md.

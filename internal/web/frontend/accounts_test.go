@@ -29,10 +29,10 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
-	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 // twoSellers is a site without an account of its own, on which two organizations sell with theirs. Buyers and webhooks

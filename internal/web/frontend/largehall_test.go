@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/internal/web/budget"
+	"github.com/holdfast-db/holdfast/internal/process/budget"
 )
 
 func TestOnlyThePagesOfALargeHallAskTheBudget(t *testing.T) {

@@ -23,8 +23,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
-	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 // orderShop calls the organizers' API, and checks each response against its OpenAPI document.

@@ -9,11 +9,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/rehearsal"
+	"github.com/holdfast-db/holdfast/internal/process/budget"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
-	"github.com/holdfast-db/holdfast/internal/web/budget"
 )
 
 // startRehearsal starts a rehearsal of an event of acme, and waits until the frontend has reserved its memory.

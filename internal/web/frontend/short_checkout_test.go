@@ -16,9 +16,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
-	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 // TestCheckoutIsShort counts the cluster and provider calls between pressing Pay and receiving the order.

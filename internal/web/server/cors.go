@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
 // allowOrigin sets the CORS headers if the request comes from one of Config.Origins, and reports whether it does. Pages

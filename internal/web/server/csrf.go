@@ -3,7 +3,7 @@ package server
 import (
 	"net/http"
 
-	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
 // CSRF returns the CSRF token for a browser's forms. Other sites cannot read the token.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/internal/input/jsonsize"
-	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
 // shortBodyValuesMax limits the values in the JSON of a visitor. The longest honest body names the seats of one hold.

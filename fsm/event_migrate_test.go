@@ -206,7 +206,7 @@ func TestMoveRefusesDamagedData(t *testing.T) {
 	s.must(holdfast.EventConflict, &command.MoveEvent{Step: command.MoveImport, MoveNumber: 1, To: 3})
 }
 
-// Moving an event rebuilds the shard's eventRecords, so any field of those that move.go does not copy is silently lost. This
+// Moving an event rebuilds the shard's eventRecords, so any field of those that event_migrate.go does not copy is silently lost. This
 // test fails when a field is added, as a reminder to handle it there.
 func TestMoveKnowsEveryFieldOfTheState(t *testing.T) {
 	known := strings.Fields(`

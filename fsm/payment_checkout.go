@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file implements the checkout: a buyer begins a payment attempt for a hold, which sell.go later turns into an
+// This file implements the checkout: a buyer begins a payment attempt for a hold, which payment_sell.go later turns into an
 // order. If the event has payment rules, each attempt has a paymentRecord. Without them, the shard only records that
 // the hold was sold.
 //

@@ -50,7 +50,7 @@ type state struct {
 	subscribers  []string // the organizations with webhooks, sorted; "" is the operator
 	disconnected []string // the payment accounts that their organizers have disconnected, the latest last
 
-	orderIndex orderindex.Index // across events, offloaded ones included: see acrossevents.go
+	orderIndex orderindex.Index // across events, offloaded ones included: see read_acrossevents.go
 
 	commandOutcomes dedup.Table      // the deduplication table: outcomes by command id, until the id expires
 	endedHolds      dedup.EndedHolds // whether each recently ended hold expired or was released
@@ -83,7 +83,7 @@ type eventRecords struct {
 
 	requestOutcomes dedup.Requests // outcomes by idempotency key, for 24 hours
 
-	paymentLists, effectLists container.Lists // one list for each event; derived, see byevent.go
+	paymentLists, effectLists container.Lists // one list for each event; derived, see read_byevent.go
 
 	// Garbage collection is incremental: applying a log entry checks only a few records of each table. These cursors
 	// hold the slot that was checked last.
@@ -179,12 +179,12 @@ type holdRecord struct {
 // stored in order of sale.
 type orderRecord struct {
 	SoldAtMs int64  // time of the sale, in Unix milliseconds
-	Change   uint64 // number of the latest change: see orderfeed.go
+	Change   uint64 // number of the latest change: see order_feed.go
 	Hold     uint32 // slot in state.holds of the hold that was sold
 	Details  uint32 // slot in state.orderDetails; 0 if the details equal defaultDetails
 	Payment  uint32 // slot in state.payments; 0 if the order has no payment record
 	Tickets  uint32 // slot in state.tickets of the first ticket
-	Receipt  uint32 // serial of the sale's receipt: see receipt.go; 0 if the order cost nothing
+	Receipt  uint32 // serial of the sale's receipt: see order_receipt.go; 0 if the order cost nothing
 	Person   uint32 // slot in state.persons of the buyer's data; derived, see personAt
 	Code     holdfast.OrderCode
 	Cashier  uint16            // who sold the order: see event.cashierNumber
@@ -247,10 +247,10 @@ type buyerRecord struct {
 	Tickets       uint32         // number of tickets that the buyer holds, is paying for, or has bought
 	NewestHold    uint32         // slot of the newest hold that is not sold
 
-	// The next fields describe the buyer's queue entry: see session.go. The buyer's session ends at the earlier of
+	// The next fields describe the buyer's queue entry: see queue_session.go. The buyer's session ends at the earlier of
 	// SessionEnds and IdleEnds, but not while the buyer has a hold or the queue is paused.
 	SessionEnds   holdfast.Clock         // time limit that activity does not postpone; 0: no session
-	IdleEnds      holdfast.Clock         // inactivity timeout, which activity postpones; 0 while away: see room.go
+	IdleEnds      holdfast.Clock         // inactivity timeout, which activity postpones; 0 while away: see queue_room.go
 	QueueNumber   holdfast.QueueNumber   // rank in order of arrival
 	QueuePosition holdfast.QueuePosition // rank in order of admission
 	WaitlistSlot  uint32                 // slot in state.waitlist; 0 if the buyer is not on the waitlist
@@ -276,7 +276,7 @@ type event struct {
 	queueSpec      eventspec.QueueRules   // the current phase's queue rules, without defaults: see queueRules
 	audience       eventspec.Audience     // who may buy in the current phase
 	needsSession   bool                   // whether buyers must pass the waiting room before they can hold seats
-	queue          *queueRecord           // nil until OpenQueue, and if it uses that of another date: see room.go
+	queue          *queueRecord           // nil until OpenQueue, and if it uses that of another date: see queue_room.go
 	dayEnds        holdfast.DayEnds       // spec.DayEnds()
 
 	// termsVersion starts at 1, and rises whenever what buyers may hold can have changed: with the spec, the phase, and
@@ -287,7 +287,7 @@ type event struct {
 	// ones are offloaded. See linkDates.
 	otherDates   []uint16
 	hasColdDates bool
-	// show and overrides are what spec is derived from. Both are nil if the event was described by itself: see showrecord.go.
+	// show and overrides are what spec is derived from. Both are nil if the event was described by itself: see show_record.go.
 	show      *showRecord
 	overrides *dateRecord
 
@@ -299,9 +299,9 @@ type event struct {
 
 	activity activity.Activity // abandoned holds and the queue's length over time, for the dashboard
 
-	// The event's records, which are derived: see byevent.go. A StateView shares the slices, so only append to them.
+	// The event's records, which are derived: see read_byevent.go. A StateView shares the slices, so only append to them.
 	orders            []uint32      // slots in state.orders, in the order of sale
-	changes           []orderChange // sorted by number: see orderfeed.go
+	changes           []orderChange // sorted by number: see order_feed.go
 	problems          openProblems
 	payments, effects container.List
 

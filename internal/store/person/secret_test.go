@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
-	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
 func TestASecretDecryptsOnlyUnderItsNameAndWithItsKey(t *testing.T) {

@@ -22,7 +22,7 @@ type entryRecord struct {
 	Tickets      ticketSet
 	Kept, Credit taxedSums
 	Older        uint32 // slot in state.entries of the order's previous entry; 0: none
-	Receipt      uint32 // serial of its receipt or credit note: see receipt.go; 0: none
+	Receipt      uint32 // serial of its receipt or credit note: see order_receipt.go; 0: none
 	Kind         holdfast.LedgerEntryKind
 	OrderFee     bool
 	Rounding     [eventspec.TaxClasses]int16 // added to the tax at each rate, and taken from the net: see roundTax

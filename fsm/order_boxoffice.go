@@ -14,7 +14,7 @@ import (
 )
 
 // This file has what only the box office does: holds that pass the rules for buyers, and the cash report. Its sales are in
-// sell.go, its refunds in refund.go, and its invoices in manualpayment.go.
+// payment_sell.go, its refunds in refund.go, and its invoices in payment_manual.go.
 
 // staffHold gives a new or an open staff hold the selected seats and price types, and the full time of a hold.
 func (m *Machine) staffHold(c *command.StaffHold) holdfast.Outcome {

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/store/person"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write the fixture with this build instead of an earlier one")
@@ -40,7 +40,7 @@ func (o *oneKey) PersonKey(_ context.Context, _ holdfast.HoldID, _ [holdfast.Per
 }
 
 // TestStoredPersonalDataIsReadable decrypts data from an earlier build, and finds its orders by email address. To
-// create the fixture again: go test ./internal/web/person -run TestStored -rewrite.
+// create the fixture again: go test ./internal/store/person -run TestStored -rewrite.
 func TestStoredPersonalDataIsReadable(t *testing.T) {
 	file := filepath.Join("testdata", "stored.json")
 	if *rewrite {

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// Most rules of entitlement.go are tested by transcripts: code-changes, phase-changes, price-steps, accessible and
+// Most rules of hold_entitlement.go are tested by transcripts: code-changes, phase-changes, price-steps, accessible and
 // waitlist-turns. The tests here need payments, results or state that transcripts do not show.
 
 // The seats of richHall.

@@ -11,7 +11,7 @@ import (
 
 // This file keeps state.orderIndex, the index across events, equal to the orders. Each sale and change updates it.
 // indexOf computes an event's part from its records instead, for an event that comes or goes, and for Check.
-// acrossevents_answers.go has the reads.
+// read_acrossevents_answers.go has the reads.
 
 // orderIn returns the event of the order in a slot, and the order's name in the index.
 func (s *state) orderIn(slot uint32) (*event, orderindex.Order) {

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file has what staff decide about groups of buyers, and carries out a ban. review.go finds the groups. A decision is
+// This file has what staff decide about groups of buyers, and carries out a ban. buyer_review.go finds the groups. A decision is
 // stored with one date, and holds for all dates of its show.
 
 // A decision is one holdfast.Decision other than Undecided.

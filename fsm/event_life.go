@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
-// This file publishes an event, changes its venue, ends it when it is over, and deletes it. postpone.go and cancel.go
+// This file publishes an event, changes its venue, ends it when it is over, and deletes it. event_postpone.go and event_cancel.go
 // have the other steps of its life. docs/reference/rules.md has the rules.
 
 // eventLife is what an event remembers of its life, beside its description. Replace its slices instead of changing
@@ -32,7 +32,7 @@ type eventLife struct {
 	// Receipts is the number of receipts and credit notes that it has issued. Letterheads are sorted by First.
 	Receipts    uint32       `cbor:"13,keyasint,omitzero"`
 	Letterheads []letterhead `cbor:"14,keyasint,omitempty"`
-	// LinksToOtherDates is true once one of its orders has a link to an order of another date: see orderlinks.go.
+	// LinksToOtherDates is true once one of its orders has a link to an order of another date: see order_links.go.
 	LinksToOtherDates bool `cbor:"16,keyasint,omitzero"`
 	// FirstDate is the event with which the show began; 0 if that is this one.
 	FirstDate holdfast.EventID `cbor:"17,keyasint,omitzero"`
@@ -59,7 +59,7 @@ type eventLife struct {
 	// can share a waiting room, so that a revival gets a new draw.
 	Season holdfast.EventID `cbor:"29,keyasint,omitzero"`
 
-	// Decisions are those of staff about groups of buyers, sorted by group: see ban.go. The slice is replaced, never changed.
+	// Decisions are those of staff about groups of buyers, sorted by group: see buyer_ban.go. The slice is replaced, never changed.
 	Decisions []decision `cbor:"30,keyasint,omitempty"`
 }
 

@@ -23,7 +23,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/protocol/apierror"
 )
 
 // Party is who work is done for. The visitors of an organization's events are one party, and its staff another.

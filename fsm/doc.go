@@ -1,0 +1,54 @@
+// Package fsm is the state machine of a shard. Every hold, payment and sale is decided here. Machine.Apply applies the
+// entries of the shard's log in order, and the result depends on these entries alone: the package has no clock, no
+// randomness, no I/O, no goroutines, and no dependence on map order. So replicas that applied the same entries have the
+// same state, and their snapshots are equal byte for byte.
+//
+// # The life of a seat
+//
+//	free ──Hold──▶ held ──BeginPayment──▶ paying ──Sell──▶ sold
+//
+// A hold reserves seats for one buyer until a deadline. If the buyer pays in time, the hold becomes an order. Otherwise
+// it expires, and its seats are free again. hold_table.go lists all states and transitions.
+//
+// Besides numbered seats, an event can sell general-admission places and extras such as parking. The code calls all
+// three "units", and numbers them with one type, holdfast.SeatIndex.
+//
+// # Time
+//
+// Log entries carry two kinds of time. The hold clock counts elapsed time, and stops while the shard has no leader.
+// Deadlines use it, so that an outage expires no hold. The wall clock is the leader's time of day. It is used for
+// dates, such as the opening of a sale.
+//
+// # Effects
+//
+// The state machine cannot call the payment provider or send an email. Instead it stores a task, called an effect, in a
+// table called the outbox. A worker in a frontend executes the effect, and reports the result with another command.
+//
+// # Errors
+//
+// If a command cannot be executed, it changes nothing, and its holdfast.Outcome says why. An inconsistent state means a
+// bug or broken hardware, so Apply panics with an *invariant.Error. The caller must then stop this replica.
+//
+// # Files
+//
+// The first word of a file's name is its topic. In the order of a sale:
+//
+//	machine    the stored state, Apply and its table of commands, idempotency, scheduled changes, the audit log
+//	event      creating, updating, postponing and cancelling; sale phases, blocked seats; offloading, migration
+//	show       what the dates of a show share, and what each overrides
+//	queue      the waiting room: joining, the draw, admission, sessions
+//	ballot     entries, the draw, offers to winners, the public record
+//	waitlist   entries, and offers of returned seats
+//	buyer      personal data, the limit per person, the review of bots, bans
+//	hold       reserving seats, expiry, wishes, codes; hold_entitlement.go decides who may buy what, at which price
+//	payment    the checkout, Sell, manual and unmatched payments, disputes, balances, the outbox
+//	order      the box office, exchanges, reseating, the ledger, receipts, history, emails
+//	refund     what a refund gives back, and its record
+//	ticket     status, transfers, resale, check-in
+//	read       the answer to each query, and the indexes that only queries use
+//	snapshot   writing and loading snapshots
+//	check      the invariants
+//
+// Start with machine_state.go, machine_commands.go, hold.go, payment_checkout.go and payment_sell.go. The scripts in
+// testdata show each rule as a list of commands with their expected results.
+package fsm
