@@ -12,6 +12,11 @@ import (
 // This file has what staff decide about groups of buyers, and carries out a ban. buyer_review.go finds the groups. A decision is
 // stored with one date, and holds for all dates of its show.
 
+// reviewDecisions are what staff have decided about groups of buyers.
+type reviewDecisions struct {
+	Decisions []decision `cbor:"1,keyasint,omitempty"` // sorted by group
+}
+
 // A decision is one holdfast.Decision other than Undecided.
 type decision struct {
 	Group    holdfast.Group    `cbor:"1,keyasint"`
@@ -24,34 +29,34 @@ type decision struct {
 const decisionsBytesMax = holdfast.DecisionsMax * (utf8.UTFMax*holdfast.AppealTextMax + 48)
 
 // hasValidDecisions reports whether the decisions are within their limits, and sorted by group.
-func (l *eventLife) hasValidDecisions() bool {
-	for i, d := range l.Decisions {
+func (review *reviewDecisions) hasValidDecisions() bool {
+	for i, d := range review.Decisions {
 		isKnown := d.Group.Kind < holdfast.TraitKindCount && d.Decision > holdfast.Undecided && d.Decision <= holdfast.BannedAndCancelled
-		if !isKnown || d.Group.Trait.IsZero() || i > 0 && l.Decisions[i-1].Group.Compare(d.Group) >= 0 {
+		if !isKnown || d.Group.Trait.IsZero() || i > 0 && review.Decisions[i-1].Group.Compare(d.Group) >= 0 {
 			return false
 		}
 	}
-	return len(l.Decisions) <= holdfast.DecisionsMax
+	return len(review.Decisions) <= holdfast.DecisionsMax
 }
 
-func (l *eventLife) searchDecision(g holdfast.Group) (at int, found bool) {
-	return slices.BinarySearchFunc(l.Decisions, g, func(d decision, g holdfast.Group) int { return d.Group.Compare(g) })
+func (review *reviewDecisions) searchDecision(g holdfast.Group) (at int, found bool) {
+	return slices.BinarySearchFunc(review.Decisions, g, func(d decision, g holdfast.Group) int { return d.Group.Compare(g) })
 }
 
 // hasDecisions reports whether staff have decided about any group of the event's show.
 func (s *state) hasDecisions(e *event) bool {
-	hasAny := func(index uint16) bool { return len(s.events[index].life.Decisions) > 0 }
-	return len(e.life.Decisions) > 0 || slices.ContainsFunc(e.otherDates, hasAny)
+	hasAny := func(index uint16) bool { return len(s.events[index].Review.Decisions) > 0 }
+	return len(e.Review.Decisions) > 0 || slices.ContainsFunc(e.otherDates, hasAny)
 }
 
 // findDecision returns the show's decision about a group, or the zero value.
 func (s *state) findDecision(e *event, g holdfast.Group) decision {
-	if at, found := e.life.searchDecision(g); found {
-		return e.life.Decisions[at]
+	if at, found := e.Review.searchDecision(g); found {
+		return e.Review.Decisions[at]
 	}
 	for _, index := range e.otherDates {
-		if at, found := s.events[index].life.searchDecision(g); found {
-			return s.events[index].life.Decisions[at]
+		if at, found := s.events[index].Review.searchDecision(g); found {
+			return s.events[index].Review.Decisions[at]
 		}
 	}
 	return decision{}
@@ -107,15 +112,15 @@ func (m *Machine) decideGroup(c *command.DecideGroup) holdfast.Outcome {
 	if e == nil {
 		return holdfast.EventUnknown
 	}
-	_, isStored := e.life.searchDecision(c.Group())
-	if !isStored && c.Decision != holdfast.Undecided && len(e.life.Decisions) >= m.limit(holdfast.DecisionsMax) {
+	_, isStored := e.Review.searchDecision(c.Group())
+	if !isStored && c.Decision != holdfast.Undecided && len(e.Review.Decisions) >= m.limit(holdfast.DecisionsMax) {
 		return holdfast.DecisionsFull
 	}
 	m.dropDecision(e, c.Group())
 	if c.Decision != holdfast.Undecided {
-		at, _ := e.life.searchDecision(c.Group())
+		at, _ := e.Review.searchDecision(c.Group())
 		d := decision{c.Group(), c.Decision, m.state.wallMs, strings.Clone(c.Appeal)}
-		e.life.Decisions = slices.Insert(slices.Clip(e.life.Decisions), at, d)
+		e.Review.Decisions = slices.Insert(slices.Clip(e.Review.Decisions), at, d)
 	}
 	for _, date := range m.state.showOf(e) {
 		m.dropBannedFromWaitlist(date)
@@ -134,8 +139,8 @@ func (m *Machine) decideGroup(c *command.DecideGroup) holdfast.Outcome {
 
 func (m *Machine) dropDecision(e *event, g holdfast.Group) {
 	for _, date := range m.state.showOf(e) {
-		if at, found := date.life.searchDecision(g); found {
-			date.life.Decisions = slices.Concat(date.life.Decisions[:at], date.life.Decisions[at+1:])
+		if at, found := date.Review.searchDecision(g); found {
+			date.Review.Decisions = slices.Concat(date.Review.Decisions[:at], date.Review.Decisions[at+1:])
 		}
 	}
 }

@@ -131,7 +131,7 @@ func (s *state) groupsToReview(e *event) map[holdfast.Group]*holdfast.ReviewedGr
 		}
 	})
 	for _, date := range s.showOf(e) {
-		for _, d := range date.life.Decisions {
+		for _, d := range date.Review.Decisions {
 			groups[d.Group] = &holdfast.ReviewedGroup{Group: d.Group}
 		}
 	}

@@ -34,7 +34,7 @@ func (c *checker) checkAcrossEvents() {
 	for change := range s.orderIndex.Departed() {
 		isPast := change.Number <= s.orderIndex.LastChange
 		if e := c.event(change.Event); e != nil {
-			isPast = change.Number < e.life.ArrivalChange && int(change.Position) < len(e.orders)
+			isPast = change.Number < e.Residence.ArrivalChange && int(change.Position) < len(e.orders)
 		}
 		c.require(isPast && s.moves.Of(change.Event).Number != 0, RuleIndex,
 			"the feed has kept a change of %s that no move explains", change.Event)

@@ -56,8 +56,8 @@ func (c *checker) checkReceiptsOf(o *orderRecord, details *orderDetails, all []i
 // checkSeries checks that an event's documents have each serial once, in the order of time, and each a letterhead.
 func (c *checker) checkSeries(e *event, all []issued) {
 	slices.SortFunc(all, func(a, b issued) int { return cmp.Compare(a.serial, b.serial) })
-	c.require(len(all) == int(e.life.Receipts), RuleReceipts, "%s has given %d numbers, but has %d documents",
-		e.id, e.life.Receipts, len(all))
+	c.require(len(all) == int(e.Receipts.Issued), RuleReceipts, "%s has given %d numbers, but has %d documents",
+		e.id, e.Receipts.Issued, len(all))
 	for i, d := range all {
 		if int(d.serial) != i+1 || i > 0 && d.atMs < all[i-1].atMs {
 			c.require(false, RuleReceipts, "document %d of %s has the serial %d, or is older than the one before",
@@ -66,12 +66,12 @@ func (c *checker) checkSeries(e *event, all []issued) {
 		}
 	}
 	var last letterhead
-	for i, l := range e.life.Letterheads {
+	for i, l := range e.Receipts.Letterheads {
 		seriesAfter := last.SeriesAfter
 		if l.Epoch != last.Epoch {
 			seriesAfter = l.First - 1
 		}
-		c.require(l.First > last.First && l.First <= e.life.Receipts && l.SeriesAfter == seriesAfter &&
+		c.require(l.First > last.First && l.First <= e.Receipts.Issued && l.SeriesAfter == seriesAfter &&
 			(i > 0 || l.First == 1), RuleReceipts, "letterhead %d of %s leaves a gap: %+v", i+1, e.id, l)
 		last = l
 	}

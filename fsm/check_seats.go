@@ -239,9 +239,9 @@ func (c *checker) checkEvents() {
 		c.require(e.holdCount == holds[i] && len(e.orders) == int(orders[i]), RuleEvent,
 			"%s counts %d holds and %d orders, but there are %d and %d",
 			e.id, e.holdCount, len(e.orders), holds[i], orders[i])
-		c.require(e.life.Over == isDue(e.endMs(), c.state.wallMs) && e.life.withinLimits(), RuleEvent,
-			"%s ends at %d, and is over: %t", e.id, e.endMs(), e.life.Over)
-		c.require(!e.life.Over || e.saleState == holdfast.SaleClosed && holds[i] == 0, RuleEvent,
+		c.require(e.Life.Over == isDue(e.endMs(), c.state.wallMs) && e.topicRecords.withinLimits(), RuleEvent,
+			"%s ends at %d, and is over: %t", e.id, e.endMs(), e.Life.Over)
+		c.require(!e.Life.Over || e.saleState == holdfast.SaleClosed && holds[i] == 0, RuleEvent,
 			"%s is over, but its sale is %s with %d holds", e.id, e.saleState, holds[i])
 		c.require(e.saleState <= holdfast.SaleClosed && e.version > 0, RuleEvent, "%s is %s with version %d",
 			e.id, e.saleState, e.version)

@@ -137,7 +137,7 @@ func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDet
 func (c *checker) checkSaleKindOf(o *orderRecord, h *holdRecord, details *orderDetails) {
 	wrong := ""
 	switch {
-	case int(o.Cashier) > len(c.state.events[h.Event].life.Cashiers),
+	case int(o.Cashier) > len(c.state.events[h.Event].Cashiers),
 		o.Cashier != 0 && !o.Kind.ByStaff() && details.Links == 0:
 		wrong = "an invalid cashier"
 	case details.Invoiced && o.Kind != holdfast.SoldByInvoice, details.Payments != 0 && !o.Kind.ByStaff():

@@ -50,9 +50,9 @@ func (m *Machine) createEvent(id holdfast.EventID, expectedVersion uint32, spec 
 	}
 
 	e := m.addEvent(id, spec)
-	e.life.FirstDate = m.firstDateOf(spec.ShowKey())
+	e.InShow.FirstDate = m.firstDateOf(spec.ShowKey())
 	m.addDate(e)
-	e.life.Season = m.state.seasonOfNewDate(e)
+	e.InShow.Season = m.state.seasonOfNewDate(e)
 	m.announce(e)
 	return holdfast.OK
 }
@@ -90,7 +90,7 @@ func (m *Machine) setSpec(e *event, spec *eventspec.Spec) {
 	e.spec = spec
 	sameDays := func(a, b eventspec.Tier) bool { return a.Days == b.Days }
 	if !slices.Equal(e.dayEnds, spec.DayEnds()) || !slices.EqualFunc(old.Tiers, spec.Tiers, sameDays) && len(e.dayEnds) > 0 {
-		e.life.ScansUnderOtherDays = uint32(e.scans.Slots())
+		e.Life.ScansUnderOtherDays = uint32(e.scans.Slots())
 	}
 	m.removeUnusedPicture(old.Details.Picture.Hash)
 	e.setRules()

@@ -30,14 +30,14 @@ func (m *Machine) cancelEvent(e *event, c *command.CancelEvent) holdfast.Outcome
 	next.Status = eventspec.StatusCancelled
 	m.takeBackBallotOffers(e)
 	m.setSpec(e, &next)
-	if e.life.Over {
-		e.life.SaleAtEnd = holdfast.SaleClosed
+	if e.Life.Over {
+		e.Life.SaleAtEnd = holdfast.SaleClosed
 	}
 	m.closeAndEndHolds(e, holdfast.HoldReleased)
 	e.orderSweeps = orderSweeps{}
 	e.finishMessage()
-	e.life.CancellationText = c.Text
-	e.life.CancelledMs = m.state.wallMs
+	e.Notices.CancellationText = c.Text
+	e.Life.CancelledMs = m.state.wallMs
 	m.startOrderSweep(e, holdfast.NotificationEventCancelled, m.nextOrderSlot())
 	m.announce(e)
 	return holdfast.OK

@@ -14,7 +14,13 @@ import (
 // knows nothing of such commands, so the event remembers their seats. It does so by name, because a seat has no number
 // while a draft lacks its section.
 
-// keptOffMax limits the sum of eventLife.Allocated and eventLife.RemovedBlocks.
+// seatsKeptOff are the seats that commands have taken off sale, and that an update must not put back.
+type seatsKeptOff struct {
+	Allocated     []allocatedSeat `cbor:"1,keyasint,omitempty"` // sorted by seat
+	RemovedBlocks []seatKey       `cbor:"2,keyasint,omitempty"` // seats that were blocked when they were removed
+}
+
+// keptOffMax limits the sum of seatsKeptOff.Allocated and seatsKeptOff.RemovedBlocks.
 const keptOffMax = command.AllocateSeatsMax
 
 // seatKey identifies a seat or place across descriptions.
@@ -99,9 +105,9 @@ func describedSeats[V any](spec *eventspec.Spec, layout *eventspec.Layout, wante
 	return found
 }
 
-func (l *eventLife) allocationsBySeat() map[seatKey]string {
-	names := make(map[seatKey]string, len(l.Allocated))
-	for _, a := range l.Allocated {
+func (kept *seatsKeptOff) allocationsBySeat() map[seatKey]string {
+	names := make(map[seatKey]string, len(kept.Allocated))
+	for _, a := range kept.Allocated {
 		names[a.Seat] = a.Allocation
 	}
 	return names
@@ -132,7 +138,7 @@ func (m *Machine) allocate(e *event, c *command.Allocate) holdfast.Outcome {
 	layout := e.units.Layout(e.spec)
 	removed := e.spec.RemovedUnits()
 	current := layout.Allocations(e.spec)
-	names := e.life.allocationsBySeat()
+	names := e.KeptOff.allocationsBySeat()
 	moved := map[seatKey]bool{}
 	var taken []holdfast.SeatIndex
 	for _, unit := range c.Seats {
@@ -152,7 +158,7 @@ func (m *Machine) allocate(e *event, c *command.Allocate) holdfast.Outcome {
 			}
 		}
 	}
-	if len(names)+len(e.life.RemovedBlocks) > keptOffMax {
+	if len(names)+len(e.KeptOff.RemovedBlocks) > keptOffMax {
 		return e.refuse(c,
 			invalid("seats", "at most %d seats can be allocated so: write them into the file", keptOffMax))
 	}
@@ -170,7 +176,7 @@ func (m *Machine) allocate(e *event, c *command.Allocate) holdfast.Outcome {
 		return e.refuse(c, (&explanation{outcome: holdfast.SeatTaken}).naming(taken))
 	}
 
-	e.life.Allocated = sortedAllocations(names)
+	e.KeptOff.Allocated = sortedAllocations(names)
 	if len(moved) > 0 {
 		m.setSpec(e, &next)
 		m.state.overrideAllocation(e, moved, c.Allocation)
@@ -182,7 +188,7 @@ func (m *Machine) allocate(e *event, c *command.Allocate) holdfast.Outcome {
 
 func isDue(atMs, nowMs int64) bool { return atMs != 0 && atMs <= nowMs }
 
-// keptOffPlan says what an update does with the seats in eventLife.Allocated.
+// keptOffPlan says what an update does with the seats in seatsKeptOff.Allocated.
 type keptOffPlan struct {
 	allocated     []allocatedSeat  // the list after the update
 	stayAllocated int              // seats that stay in an allocation although the description has them on public sale
@@ -191,7 +197,7 @@ type keptOffPlan struct {
 
 // keepAllocated changes the valid description next, so that the seats which Allocate has moved stay where they are.
 func (e *event) keepAllocated(next *eventspec.Spec, fromScratch bool) (plan keptOffPlan) {
-	if len(e.life.Allocated) == 0 {
+	if len(e.KeptOff.Allocated) == 0 {
 		return plan
 	}
 	fresh := next.FreshLayout()
@@ -224,7 +230,7 @@ func (e *event) keepAllocated(next *eventspec.Spec, fromScratch bool) (plan kept
 	return plan
 }
 
-// allocatedAfter returns eventLife.Allocated with the names that its seats and allocations have in the description
+// allocatedAfter returns seatsKeptOff.Allocated with the names that its seats and allocations have in the description
 // next, whose fresh layout is given.
 func (e *event) allocatedAfter(next *eventspec.Spec, fresh *eventspec.Layout, fromScratch bool) map[seatKey]string {
 	has := func(spec *eventspec.Spec, name string) bool {
@@ -237,7 +243,7 @@ func (e *event) allocatedAfter(next *eventspec.Spec, fresh *eventspec.Layout, fr
 		}
 	}
 	layout := e.units.Layout(e.spec)
-	names := e.life.allocationsBySeat()
+	names := e.KeptOff.allocationsBySeat()
 	followed := make(map[seatKey]string, len(names))
 	renumbering := layout.Renumber(next, fromScratch)
 	for _, seat := range describedSeats(e.spec, layout, names) {
@@ -272,25 +278,25 @@ func (e *event) rememberBlocks(units []holdfast.SeatIndex) {
 		return
 	}
 	layout := e.units.Layout(e.spec)
-	blocks := slices.Clone(e.life.RemovedBlocks)
+	blocks := slices.Clone(e.KeptOff.RemovedBlocks)
 	for _, unit := range units {
 		at, _ := layout.SeatLocation(unit)
 		key := keyAt(e.spec, at)
 		key.Place = 0
 		blocks = append(blocks, key)
 	}
-	e.life.RemovedBlocks = blocks
+	e.KeptOff.RemovedBlocks = blocks
 }
 
 // blockKeptOff runs after an update from the description old. It blocks the free seats that have returned and were
 // blocked before, and those in toBlock.
 func (m *Machine) blockKeptOff(e *event, old *eventspec.Spec, toBlock map[seatKey]bool) {
-	if len(e.life.RemovedBlocks)+len(toBlock) == 0 {
+	if len(e.KeptOff.RemovedBlocks)+len(toBlock) == 0 {
 		return
 	}
 	waiting := map[seatKey]int{}
 	grown := map[string]int{}
-	for _, key := range e.life.RemovedBlocks {
+	for _, key := range e.KeptOff.RemovedBlocks {
 		waiting[key]++
 	}
 	for _, section := range e.spec.WithoutRemoved().Sections {
@@ -301,7 +307,7 @@ func (m *Machine) blockKeptOff(e *event, old *eventspec.Spec, toBlock map[seatKe
 	}
 	layout := e.units.Layout(e.spec)
 	rows := map[rowKey]bool{}
-	for _, key := range slices.AppendSeq(slices.Clone(e.life.RemovedBlocks), maps.Keys(toBlock)) {
+	for _, key := range slices.AppendSeq(slices.Clone(e.KeptOff.RemovedBlocks), maps.Keys(toBlock)) {
 		rows[key.row()] = true
 	}
 	var units []holdfast.SeatIndex
@@ -327,7 +333,7 @@ func (m *Machine) blockKeptOff(e *event, old *eventspec.Spec, toBlock map[seatKe
 			m.transitionUnit(e, unit, holdfast.Free, holdfast.Blocked, 0)
 		}
 	}
-	e.life.RemovedBlocks = slices.DeleteFunc(slices.Clone(e.life.RemovedBlocks), func(key seatKey) bool {
+	e.KeptOff.RemovedBlocks = slices.DeleteFunc(slices.Clone(e.KeptOff.RemovedBlocks), func(key seatKey) bool {
 		waiting[key]--
 		return waiting[key] < 0
 	})

@@ -1,101 +1,30 @@
 package fsm
 
 import (
-	"bytes"
-	"slices"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/protocol/codec"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
-	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
 // This file publishes an event, changes its venue, ends it when it is over, and deletes it. event_postpone.go and event_cancel.go
 // have the other steps of its life. docs/reference/rules.md has the rules.
 
-// eventLife is what an event remembers of its life, beside its description. Replace its slices instead of changing
-// them, because a StateView may still be reading them.
-type eventLife struct {
+// lifecycle records the end, the postponements and the cancellation of an event.
+type lifecycle struct {
 	// Over is true from the event's end on. Its sale is then closed, and SaleAtEnd is the state to which the sale
 	// returns if the end moves into the future.
 	Over      bool               `cbor:"1,keyasint,omitzero"`
 	SaleAtEnd holdfast.SaleState `cbor:"2,keyasint,omitzero"`
 	// Postponements has the latest postponement last, and before it those whose buyers may return orders for longer.
-	Postponements []postponement  `cbor:"3,keyasint,omitempty"`
-	Allocated     []allocatedSeat `cbor:"4,keyasint,omitempty"` // sorted by seat
-	RemovedBlocks []seatKey       `cbor:"5,keyasint,omitempty"` // seats that were blocked when they were removed
-	Refusals      []explanation   `cbor:"6,keyasint,omitempty"` // oldest first
-	// Cashiers has the authors who have sold, changed or scanned tickets of the event: see cashierNumber.
-	Cashiers []string `cbor:"12,keyasint,omitempty"`
-	// Receipts is the number of receipts and credit notes that it has issued. Letterheads are sorted by First.
-	Receipts    uint32       `cbor:"13,keyasint,omitzero"`
-	Letterheads []letterhead `cbor:"14,keyasint,omitempty"`
-	// LinksToOtherDates is true once one of its orders has a link to an order of another date: see order_links.go.
-	LinksToOtherDates bool `cbor:"16,keyasint,omitzero"`
-	// FirstDate is the event with which the show began; 0 if that is this one.
-	FirstDate holdfast.EventID `cbor:"17,keyasint,omitzero"`
-	// ReloadedMs is the wall clock at which the event came back from a cold file; 0 if its sale has opened since.
-	ReloadedMs int64 `cbor:"20,keyasint,omitzero"`
-	// ArrivalChange is the change number at which the event came from another shard, or 0: see indexOf.
-	ArrivalChange uint64 `cbor:"21,keyasint,omitzero"`
-
-	// Messages are the organizer's mails to the holders, oldest first. Mailed has the hashes of the addresses that have
-	// got the latest, one after the other, until its sweep ends. It is only appended to.
-	Messages []message `cbor:"22,keyasint,omitempty"`
-	Mailed   []byte    `cbor:"23,keyasint,omitempty"`
-	// The organizer's own words in the mails about the latest postponement, and about the cancellation.
-	PostponementText string `cbor:"24,keyasint,omitzero"`
-	CancellationText string `cbor:"25,keyasint,omitzero"`
-
+	Postponements []postponement `cbor:"3,keyasint,omitempty"`
 	// CancelledMs is the wall clock of the cancellation, and EmptiedMs that of the latest postponement which sent the
 	// guests home. Offline scans from before are judged by them.
-	CancelledMs int64 `cbor:"26,keyasint,omitzero"`
-	EmptiedMs   int64 `cbor:"27,keyasint,omitzero"`
+	CancelledMs int64 `cbor:"4,keyasint,omitzero"`
+	EmptiedMs   int64 `cbor:"5,keyasint,omitzero"`
 	// ScansUnderOtherDays is the number of scans at the latest change of the event's days. The audit cannot judge those.
-	ScansUnderOtherDays uint32 `cbor:"28,keyasint,omitzero"`
-	// Season is the first of the dates that were on sale together with this one; 0 if that is the show's first. Only they
-	// can share a waiting room, so that a revival gets a new draw.
-	Season holdfast.EventID `cbor:"29,keyasint,omitzero"`
-
-	// Decisions are those of staff about groups of buyers, sorted by group: see buyer_ban.go. The slice is replaced, never changed.
-	Decisions []decision `cbor:"30,keyasint,omitempty"`
-}
-
-// lifeBytesMax limits an encoded eventLife. A remembered seat has up to four names.
-const lifeBytesMax = keptOffMax*(4*holdfast.LabelBytesMax+32) + cashiersMax*(command.AuthorBytesMax+2) +
-	letterheadsMax*letterheadBytesMax + wordsBytesMax + mailedBytesMax + decisionsBytesMax + 1<<20
-
-func (l *eventLife) write(f *frame.Writer) {
-	packed := codec.Append(nil, l)
-	f.Record()
-	f.U32(uint32(len(packed)))
-	f.Long(packed)
-}
-
-func (l *eventLife) read(f *frame.Reader) {
-	packed := f.Long(f.Count("bytes of an event's life", lifeBytesMax))
-	if f.Failed() {
-		return
-	}
-	tooLong := func(r explanation) bool {
-		return len(r.Field) > command.FieldBytesMax || len(r.Reason) > command.ReasonBytesMax ||
-			len(r.Seats) > command.ResultSeatsMax
-	}
-	if err := codec.Decode(packed, l); err != nil {
-		f.Fail("invalid life of an event: %v", err)
-	} else if l.SaleAtEnd > holdfast.SaleClosed || !l.withinLimits() || slices.ContainsFunc(l.Refusals, tooLong) {
-		f.Fail("the life of an event exceeds a limit")
-	} else if !bytes.Equal(codec.Append(nil, l), packed) {
-		f.Fail("the life of an event is not encoded as a shard writes it")
-	}
-}
-
-func (l *eventLife) withinLimits() bool {
-	return len(l.Postponements) <= postponementsMax+1 && len(l.Allocated)+len(l.RemovedBlocks) <= keptOffMax &&
-		len(l.Refusals) <= refusalsMax && len(l.Cashiers) <= cashiersMax && len(l.Letterheads) <= letterheadsMax &&
-		l.messagesWithinLimits() && l.hasValidDecisions()
+	ScansUnderOtherDays uint32 `cbor:"6,keyasint,omitzero"`
 }
 
 // liveEvent returns the event with this id; nil if the shard does not have it, or if it is deleted.
@@ -174,7 +103,7 @@ func (m *Machine) deleteEvent(c *command.DeleteEvent) holdfast.Outcome {
 	}
 
 	e.saleState = holdfast.SaleClosed
-	e.life = eventLife{Refusals: e.life.Refusals}
+	e.topicRecords = topicRecords{Refusals: e.Refusals}
 	m.state.touchRecord(e)
 	e.show = nil
 	e.overrides = nil
@@ -194,8 +123,8 @@ func (m *Machine) fillDeleteEventResult(c *command.DeleteEvent, outcome holdfast
 func (e *event) endMs() int64 {
 	sale := e.saleState
 	queue := holdfast.QueueUnopened
-	if e.life.Over {
-		sale = e.life.SaleAtEnd
+	if e.Life.Over {
+		sale = e.Life.SaleAtEnd
 	}
 	if e.queue != nil {
 		queue = e.queue.state
@@ -209,14 +138,14 @@ func (e *event) endMs() int64 {
 // applyEnd closes the sale when the event is over, and restores it when the end has moved into the future.
 func (m *Machine) applyEnd(e *event) {
 	switch over := isDue(e.endMs(), m.state.wallMs); {
-	case over && !e.life.Over:
-		e.life.Over = true
-		e.life.SaleAtEnd = e.saleState
+	case over && !e.Life.Over:
+		e.Life.Over = true
+		e.Life.SaleAtEnd = e.saleState
 		m.closeAndEndHolds(e, holdfast.HoldExpired)
-	case !over && e.life.Over:
-		sale := e.life.SaleAtEnd
-		e.life.Over = false
-		e.life.SaleAtEnd = 0
+	case !over && e.Life.Over:
+		sale := e.Life.SaleAtEnd
+		e.Life.Over = false
+		e.Life.SaleAtEnd = 0
 		if sale != holdfast.SaleClosed {
 			if e.queue != nil {
 				e.queue.saleClosedMs = 0
@@ -228,7 +157,7 @@ func (m *Machine) applyEnd(e *event) {
 
 // closedForGood reports whether the sale is closed, and no postponement can reopen it.
 func (e *event) closedForGood() bool {
-	return e.saleState == holdfast.SaleClosed && (!e.life.Over || e.life.SaleAtEnd == holdfast.SaleClosed)
+	return e.saleState == holdfast.SaleClosed && (!e.Life.Over || e.Life.SaleAtEnd == holdfast.SaleClosed)
 }
 
 // closeAndEndHolds closes the sale and ends every hold, even if its buyer is paying. A payment that completes later is

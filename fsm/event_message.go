@@ -12,6 +12,17 @@ import (
 // This file mails the organizer's own words to the holders of an event's tickets. An order sweep finds the holders, and
 // each address gets one mail, however many tickets and orders it has.
 
+// holderNotices are the texts that the organizer has written to an event's ticket holders.
+type holderNotices struct {
+	Messages []message `cbor:"1,keyasint,omitempty"` // oldest first
+	// Mailed has the hashes of the addresses that have got the latest message, one after the other, until its sweep ends.
+	// It is only appended to.
+	Mailed []byte `cbor:"2,keyasint,omitempty"`
+	// The texts in the emails about the latest postponement, and about the cancellation.
+	PostponementText string `cbor:"3,keyasint,omitzero"`
+	CancellationText string `cbor:"4,keyasint,omitzero"`
+}
+
 const (
 	messageDayMs  = 86_400_000
 	mailHashBytes = len(holdfast.MailHash{})
@@ -21,7 +32,7 @@ const (
 	wordsBytesMax = (holdfast.MessagesPerEventMax + 2) * (holdfast.MessageSubjectBytesMax + holdfast.MessageTextBytesMax + 32)
 )
 
-// A message is what the organizer wrote. Its number is its position in eventLife.Messages, from 1.
+// A message is what the organizer wrote. Its number is its position in holderNotices.Messages, from 1.
 type message struct {
 	_             struct{} `cbor:",toarray"`
 	Subject, Text string
@@ -32,7 +43,7 @@ type message struct {
 // mailHoldersOfEvent stores a message, and starts its sweep. The same words as the last, within a day, are a repeated
 // request.
 func (m *Machine) mailHoldersOfEvent(e *event, c *command.MailHolders) holdfast.Outcome {
-	all := e.life.Messages
+	all := e.Notices.Messages
 	recent := slices.DeleteFunc(slices.Clone(all), func(x message) bool { return x.AtMs+messageDayMs <= m.state.wallMs })
 	switch last := len(recent) - 1; {
 	case last >= 0 && recent[last].Subject == c.Subject && recent[last].Text == c.Text:
@@ -55,7 +66,7 @@ func (m *Machine) mailHoldersOfEvent(e *event, c *command.MailHolders) holdfast.
 			"this mails everyone who holds a ticket, so it needs a confirmation"))
 	}
 
-	e.life.Messages = append(slices.Clip(all), message{Subject: c.Subject, Text: c.Text, AtMs: m.state.wallMs})
+	e.Notices.Messages = append(slices.Clip(all), message{Subject: c.Subject, Text: c.Text, AtMs: m.state.wallMs})
 	m.startOrderSweep(e, holdfast.NotificationMessage, m.nextOrderSlot())
 	return holdfast.OK
 }
@@ -90,18 +101,18 @@ func (s *state) holdersOf(o *orderRecord) iter.Seq2[holdfast.MailHash, *transfer
 func (m *Machine) mailMessage(e *event, order uint32) {
 	if e.mailed == nil {
 		e.mailed = map[holdfast.MailHash]bool{}
-		for address := range slices.Chunk(e.life.Mailed, mailHashBytes) {
+		for address := range slices.Chunk(e.Notices.Mailed, mailHashBytes) {
 			e.mailed[holdfast.MailHash(address)] = true
 		}
 	}
 	for address, friend := range m.state.holdersOf(m.state.orders.At(order)) {
-		if e.mailed[address] || len(e.life.Mailed) >= mailedBytesMax {
+		if e.mailed[address] || len(e.Notices.Mailed) >= mailedBytesMax {
 			continue
 		}
 		e.mailed[address] = true
-		e.life.Mailed = append(e.life.Mailed, address[:]...)
+		e.Notices.Mailed = append(e.Notices.Mailed, address[:]...)
 		mail := effectRecord{Kind: holdfast.EffectReceipt, State: holdfast.EffectPending, Order: order, Event: e.index,
-			Reason: holdfast.NotificationMessage, Message: uint8(len(e.life.Messages))}
+			Reason: holdfast.NotificationMessage, Message: uint8(len(e.Notices.Messages))}
 		if friend != nil {
 			mail.Tickets = 1 << friend.Index
 			mail.Offer = friend.ID.Hold()
@@ -115,11 +126,11 @@ func (e *event) finishMessage() {
 	if e.messageSweep().running() {
 		return
 	}
-	if len(e.life.Mailed) > 0 {
-		e.life.Messages = slices.Clone(e.life.Messages)
-		e.life.Messages[len(e.life.Messages)-1].Recipients = uint32(len(e.life.Mailed) / mailHashBytes)
+	if len(e.Notices.Mailed) > 0 {
+		e.Notices.Messages = slices.Clone(e.Notices.Messages)
+		e.Notices.Messages[len(e.Notices.Messages)-1].Recipients = uint32(len(e.Notices.Mailed) / mailHashBytes)
 	}
-	e.life.Mailed = nil
+	e.Notices.Mailed = nil
 	e.mailed = nil
 }
 
@@ -127,16 +138,16 @@ func (e *event) finishMessage() {
 func (s *state) dueEffectView(slot uint32) holdfast.Effect {
 	v := s.effectView(slot)
 	x := s.effects.At(slot)
-	life := &s.events[x.Event].life
+	notices := &s.events[x.Event].Notices
 	switch {
 	case x.Kind != holdfast.EffectReceipt:
 	case x.Reason == holdfast.NotificationMessage:
-		v.Subject = life.Messages[x.Message-1].Subject
-		v.Text = life.Messages[x.Message-1].Text
+		v.Subject = notices.Messages[x.Message-1].Subject
+		v.Text = notices.Messages[x.Message-1].Text
 	case x.Reason == holdfast.NotificationPostponed:
-		v.Text = life.PostponementText
+		v.Text = notices.PostponementText
 	case x.Reason == holdfast.NotificationEventCancelled:
-		v.Text = life.CancellationText
+		v.Text = notices.CancellationText
 	case x.Reason == holdfast.NotificationBanned:
 		v.Text = s.strictestBan(s.events[x.Event], s.traitsOf(s.orders.At(x.Order))).Appeal
 	}
@@ -146,24 +157,24 @@ func (s *state) dueEffectView(slot uint32) holdfast.Effect {
 // hasItsMessage reports whether an effect names a message of its event if, and only if, it mails one.
 func (s *state) hasItsMessage(x *effectRecord) bool {
 	isMessage := x.Reason == holdfast.NotificationMessage
-	return isMessage == (x.Message > 0) && int(x.Message) <= len(s.events[x.Event].life.Messages)
+	return isMessage == (x.Message > 0) && int(x.Message) <= len(s.events[x.Event].Notices.Messages)
 }
 
-func (l *eventLife) messagesWithinLimits() bool {
-	return len(l.Messages) <= holdfast.MessagesPerEventMax && len(l.Mailed)%mailHashBytes == 0 &&
-		(len(l.Mailed) == 0 || len(l.Messages) > 0)
+func (notices *holderNotices) withinLimits() bool {
+	return len(notices.Messages) <= holdfast.MessagesPerEventMax && len(notices.Mailed)%mailHashBytes == 0 &&
+		(len(notices.Mailed) == 0 || len(notices.Messages) > 0)
 }
 
 // Messages returns what the organizer has written to the holders of an event, which must exist, oldest first.
 func (sv *StateView) Messages(id holdfast.EventID) (all []holdfast.Message) {
 	e := sv.event(id)
-	for _, x := range e.life.Messages {
+	for _, x := range e.Notices.Messages {
 		all = append(all, holdfast.Message{Subject: x.Subject, Text: x.Text, SentAt: holdfast.WallTime(x.AtMs),
 			Recipients: int(x.Recipients)})
 	}
 	if e.messageSweep().running() {
 		all[len(all)-1].Sending = true
-		all[len(all)-1].Recipients = len(e.life.Mailed) / mailHashBytes
+		all[len(all)-1].Recipients = len(e.Notices.Mailed) / mailHashBytes
 	}
 	return all
 }

@@ -94,7 +94,7 @@ func TestAnAddressGetsOneMailFromASweepOfManyEntries(t *testing.T) {
 		s.wait(1)
 	}
 	equal(t, "mails", s.words(), "map[Rain:250]")
-	equal(t, "addresses that are kept", len(s.m.event(theEvent).life.Mailed), 0)
+	equal(t, "addresses that are kept", len(s.m.event(theEvent).Notices.Mailed), 0)
 }
 
 func TestMessagesHaveLimitsAndKeepTheirWords(t *testing.T) {

@@ -186,7 +186,7 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 		m.state.moves = m.state.moves.With(carried)
 	}
 	for _, e := range from.state.events {
-		e.life.ArrivalChange = m.state.nextChange()
+		e.Residence.ArrivalChange = m.state.nextChange()
 	}
 	m.adoptEvents(from)
 	return holdfast.OK
@@ -395,9 +395,9 @@ func (s *state) takeEvents(from *state, events ...*event) {
 				e.orderSweeps[i] = orderSweep{c.firstOrderFrom(a.next), c.firstOrderFrom(a.end)}
 			}
 		}
-		e.life.Postponements = slices.Clone(e.life.Postponements)
-		for i, p := range e.life.Postponements {
-			e.life.Postponements[i].OrdersEnd = c.firstOrderFrom(p.OrdersEnd)
+		e.Life.Postponements = slices.Clone(e.Life.Postponements)
+		for i, p := range e.Life.Postponements {
+			e.Life.Postponements[i].OrdersEnd = c.firstOrderFrom(p.OrdersEnd)
 		}
 		if picture := from.pictures.Get(e.spec.Details.Picture.Hash); picture != nil {
 			s.pictures.Put(picture)

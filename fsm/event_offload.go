@@ -24,6 +24,14 @@ import (
 //
 //	in memory ──OffloadEvent──▶ export in the state ──FinishOffload──▶ export in files ──ReloadEvent──▶ in memory
 
+// shardResidence records when an event came into this shard's memory, unless it was created there.
+type shardResidence struct {
+	// ReloadedMs is the wall clock at which the event came back from a cold file; 0 if its sale has opened since.
+	ReloadedMs int64 `cbor:"1,keyasint,omitzero"`
+	// ArrivalChange is the change number at which the event came from another shard, or 0: see indexOf.
+	ArrivalChange uint64 `cbor:"2,keyasint,omitzero"`
+}
+
 // ColdEvent is what a shard keeps of an offloaded event.
 type ColdEvent struct {
 	Event holdfast.EventID
@@ -40,7 +48,7 @@ type ColdEvent struct {
 	indexed     indexedEvent
 	problems    coldProblems
 	show        eventspec.ShowKey // zero for a deleted draft
-	firstDate   holdfast.EventID  // see eventLife
+	firstDate   holdfast.EventID  // see showMembership
 }
 
 // Export returns the event's export if the state has all of it, and otherwise nil.
@@ -126,8 +134,8 @@ func (m *Machine) offloadEvent(c *command.OffloadEvent) holdfast.Outcome {
 	}
 
 	cold := ColdEvent{Event: e.id, Sold: int(e.units.Total()[holdfast.Sold]), OffloadedMs: m.state.wallMs,
-		closedMs: m.state.wallMs, show: e.spec.ShowKey(), firstDate: e.life.FirstDate}
-	if e.life.Over {
+		closedMs: m.state.wallMs, show: e.spec.ShowKey(), firstDate: e.InShow.FirstDate}
+	if e.Life.Over {
 		cold.closedMs = e.endMs()
 	}
 	if e.spec.Status == eventspec.StatusDeleted {
@@ -149,7 +157,7 @@ func (m *Machine) offloadEvent(c *command.OffloadEvent) holdfast.Outcome {
 // and so is the placeholder of a deleted draft.
 func (e *event) isFinished() bool {
 	return e.saleState == holdfast.SaleClosed &&
-		(e.life.Over || e.endMs() == 0 || e.spec.Status == eventspec.StatusCancelled)
+		(e.Life.Over || e.endMs() == 0 || e.spec.Status == eventspec.StatusCancelled)
 }
 
 // mustStayInMemory reports whether a finished event is too large for an export, or has pending work: a hold, an effect,
@@ -204,13 +212,13 @@ func (m *Machine) NextOffload(nowMs, afterMs int64) holdfast.EventID {
 		afterMs = min(afterMs, crowdedStayMs)
 	}
 	slices.SortStableFunc(finished, func(a, b *event) int {
-		return cmp.Compare(max(a.endMs(), a.life.ReloadedMs), max(b.endMs(), b.life.ReloadedMs))
+		return cmp.Compare(max(a.endMs(), a.Residence.ReloadedMs), max(b.endMs(), b.Residence.ReloadedMs))
 	})
 	for _, e := range finished {
 		isOld := crowded // for an event that was cancelled or deleted, or has no date
-		if e.life.ReloadedMs != 0 {
-			isOld = e.life.ReloadedMs+min(afterMs, reloadedStayMs) <= nowMs
-		} else if e.life.Over {
+		if e.Residence.ReloadedMs != 0 {
+			isOld = e.Residence.ReloadedMs+min(afterMs, reloadedStayMs) <= nowMs
+		} else if e.Life.Over {
 			isOld = e.endMs()+afterMs <= nowMs
 		}
 		if isOld && m.showCanBeOffloaded(e) {
@@ -262,7 +270,7 @@ func (m *Machine) reloadEvent(c *command.ReloadEvent) holdfast.Outcome {
 	}
 	m.state.cold = m.state.cold.without(c.Event)
 	m.state.orderIndex.Remove(from.state.indexOf(from.event(c.Event), true))
-	from.event(c.Event).life.ReloadedMs = m.state.wallMs
+	from.event(c.Event).Residence.ReloadedMs = m.state.wallMs
 	m.adoptEvents(from)
 	return holdfast.OK
 }

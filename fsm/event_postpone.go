@@ -40,14 +40,14 @@ func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Out
 	next.Postponed.RefundUntilMs = c.RefundUntilMs
 	latest := postponement{OrdersEnd: m.nextOrderSlot(), AtMs: now, UntilMs: c.RefundUntilMs}
 	corrects := next.Details.Starts.UnixMs == old.Details.Starts.UnixMs
-	if n := len(e.life.Postponements); corrects && n > 0 {
-		latest.OrdersEnd = e.life.Postponements[n-1].OrdersEnd
-		latest.AtMs = e.life.Postponements[n-1].AtMs
+	if n := len(e.Life.Postponements); corrects && n > 0 {
+		latest.OrdersEnd = e.Life.Postponements[n-1].OrdersEnd
+		latest.AtMs = e.Life.Postponements[n-1].AtMs
 	} else {
 		next.Postponed.FromMs = old.Details.Starts.UnixMs
 	}
 	// The new postponement covers the orders of all earlier ones, so only those with a later deadline still matter.
-	earlier := slices.DeleteFunc(slices.Clone(e.life.Postponements), func(p postponement) bool {
+	earlier := slices.DeleteFunc(slices.Clone(e.Life.Postponements), func(p postponement) bool {
 		return p.UntilMs <= max(now, latest.UntilMs)
 	})
 	switch {
@@ -80,10 +80,10 @@ func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Out
 		m.notifyOf(e, e.impactsOf(&next))
 	}
 	if !corrects || next.Postponed != old.Postponed {
-		e.life.PostponementText = c.Text
+		e.Notices.PostponementText = c.Text
 		m.startOrderSweep(e, holdfast.NotificationPostponed, latest.OrdersEnd)
 	}
-	e.life.Postponements = append(earlier, latest)
+	e.Life.Postponements = append(earlier, latest)
 	if !corrects && cmp.Or(c.Doors.UnixMs, c.Starts.UnixMs)-now > delayMsMax {
 		m.emptyHouse(e)
 	}
@@ -118,7 +118,7 @@ func checkNewDate(old, next *eventspec.Spec, nowMs int64) *explanation {
 // allows it. The time may have passed.
 func (s *state) returnUntilMs(e *event, order uint32) (untilMs int64) {
 	payment := s.orders.At(order).Payment
-	for _, p := range e.life.Postponements {
+	for _, p := range e.Life.Postponements {
 		if order < p.OrdersEnd || payment != 0 && s.payments.At(payment).StartedMs < p.AtMs {
 			untilMs = max(untilMs, p.UntilMs)
 		}

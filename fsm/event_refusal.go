@@ -12,7 +12,7 @@ import (
 // This file explains why a change of an event was refused. The deduplication table stores only outcomes, and the event
 // may have changed by the time of a retry, so each event keeps its latest explanations.
 
-// refusalsMax limits eventLife.Refusals. A retry of an older command gets its outcome without an explanation.
+// refusalsMax limits topicRecords.Refusals. A retry of an older command gets its outcome without an explanation.
 const refusalsMax = 64
 
 // An explanation says why one command was refused.
@@ -50,8 +50,8 @@ func (r *explanation) naming(seats []holdfast.SeatIndex) *explanation {
 // refuse stores the explanation of a refused command, and returns its outcome.
 func (e *event) refuse(c command.Command, r *explanation) holdfast.Outcome {
 	r.Command = c.Head().ID
-	kept := e.life.Refusals[max(len(e.life.Refusals)-refusalsMax+1, 0):]
-	e.life.Refusals = append(slices.Clone(kept), *r)
+	kept := e.Refusals[max(len(e.Refusals)-refusalsMax+1, 0):]
+	e.Refusals = append(slices.Clone(kept), *r)
 	return r.outcome
 }
 
@@ -63,7 +63,7 @@ func (m *Machine) fillChangeResult(c *command.Header, outcome holdfast.Outcome) 
 	if e == nil || outcome == holdfast.OK {
 		return
 	}
-	for _, stored := range e.life.Refusals {
+	for _, stored := range e.Refusals {
 		if stored.Command == c.ID {
 			r.Field = stored.Field
 			r.Reason = stored.Reason

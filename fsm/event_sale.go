@@ -14,8 +14,8 @@ func (m *Machine) setSale(c *command.SetSale) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
-	case e.life.Over && c.State == holdfast.SaleClosed:
-		e.life.SaleAtEnd = holdfast.SaleClosed // so that a postponement does not reopen it
+	case e.Life.Over && c.State == holdfast.SaleClosed:
+		e.Life.SaleAtEnd = holdfast.SaleClosed // so that a postponement does not reopen it
 		return holdfast.OK
 	case e.spec.IsOver(m.state.wallMs) && c.State != holdfast.SaleClosed:
 		return holdfast.EventClosed
@@ -48,7 +48,7 @@ func (m *Machine) setSaleState(e *event, to holdfast.SaleState) {
 	}
 	e.saleState = to
 	if to != holdfast.SaleClosed {
-		e.life.ReloadedMs = 0
+		e.Residence.ReloadedMs = 0
 	}
 	if to == holdfast.SaleClosed {
 		// A closed sale offers no more seats to its waitlist, so delete the waitlist entries that store an email

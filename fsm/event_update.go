@@ -262,7 +262,7 @@ func (m *Machine) planSeats(e *event, u *update) *explanation {
 				"move or refund them first, or keep these seats").naming(u.removal.Taken)
 		}
 	}
-	if len(u.keptOff.allocated)+len(e.life.RemovedBlocks)+len(u.removal.LostBlocks) > keptOffMax {
+	if len(u.keptOff.allocated)+len(e.KeptOff.RemovedBlocks)+len(u.removal.LostBlocks) > keptOffMax {
 		return conflict("sections", "the event can remember only %d seats that are kept off sale: "+
 			"unblock the seats before you remove them", keptOffMax)
 	}
@@ -322,7 +322,7 @@ func (m *Machine) planCodes(e *event, u *update) *explanation {
 // applyUpdate carries out an update that was not refused.
 func (m *Machine) applyUpdate(e *event, u *update) {
 	old := e.spec
-	e.life.Allocated = u.keptOff.allocated
+	e.KeptOff.Allocated = u.keptOff.allocated
 	e.rememberBlocks(u.removal.LostBlocks)
 	if u.fromScratch {
 		e.units = seating.Inventory{}

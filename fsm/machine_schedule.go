@@ -63,7 +63,7 @@ func (e *event) nextScheduledMs(nowMs int64) (earliestMs int64) {
 	if e.saleState == holdfast.SaleDraft {
 		consider(rules.SaleMs)
 	}
-	if !e.life.Over {
+	if !e.Life.Over {
 		consider(e.endMs())
 	}
 	consider(e.spec.NextChangeMs(nowMs))

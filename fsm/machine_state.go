@@ -311,7 +311,7 @@ type event struct {
 	dueEffectCount    int        // number of the event's effects that are ready to run; derived from state.effects
 	dueMailCount      int        // how many of those are emails
 
-	life        eventLife   // its end, its postponements, and the seats that are kept off sale
+	topicRecords
 	orderSweeps orderSweeps // progress in processing the orders after a change, such as a cancellation
 	// mailed is derived from life.Mailed when a sweep needs it. A StateView must not use it.
 	mailed map[holdfast.MailHash]bool

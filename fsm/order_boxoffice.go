@@ -117,7 +117,7 @@ func staffHoldID(c *command.StaffHold) holdfast.HoldID { return cmp.Or(c.Hold, h
 func (m *Machine) checkStaffMaySell(e *event) holdfast.Outcome {
 	published := e.isPublished()
 	switch closed := e.saleState == holdfast.SaleClosed; {
-	case closed && (e.life.Over || e.endMs() == 0 || e.spec.Status == eventspec.StatusCancelled):
+	case closed && (e.Life.Over || e.endMs() == 0 || e.spec.Status == eventspec.StatusCancelled):
 		return holdfast.EventClosed
 	case !published:
 		return holdfast.EventNotOpen
@@ -161,20 +161,20 @@ const cashiersMax = 1000
 
 // cashierNumber returns the number under which the event's orders name an author, from 1, or 0 for none.
 func (e *event) cashierNumber(author string) uint16 {
-	i := slices.Index(e.life.Cashiers, author)
-	if i < 0 && author != "" && len(e.life.Cashiers) < cashiersMax {
-		i = len(e.life.Cashiers)
-		e.life.Cashiers = append(slices.Clip(e.life.Cashiers), strings.Clone(author))
+	i := slices.Index(e.Cashiers, author)
+	if i < 0 && author != "" && len(e.Cashiers) < cashiersMax {
+		i = len(e.Cashiers)
+		e.Cashiers = append(slices.Clip(e.Cashiers), strings.Clone(author))
 	}
 	return uint16(i + 1)
 }
 
 // cashier is the inverse of cashierNumber.
 func (e *event) cashier(number uint16) string {
-	if number == 0 || int(number) > len(e.life.Cashiers) {
+	if number == 0 || int(number) > len(e.Cashiers) {
 		return ""
 	}
-	return e.life.Cashiers[number-1]
+	return e.Cashiers[number-1]
 }
 
 // Takings adds up what each cashier has sold, collected and paid out for an event, which must exist, from fromMs until

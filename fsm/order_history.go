@@ -222,7 +222,7 @@ func (s *state) validateHistory(o *orderRecord) error {
 	e := s.events[s.holds.At(o.Hold).Event]
 	for _, x := range s.historyOf(&details) {
 		if !x.Kind.Valid() || x.Tickets&^s.allTickets(o) != 0 || int(max(x.From, x.To)) >= e.units.Len() ||
-			int(x.Author) > len(e.life.Cashiers) {
+			int(x.Author) > len(e.Cashiers) {
 			return fmt.Errorf("invalid entry of a history: %+v", *x)
 		}
 	}

@@ -125,7 +125,7 @@ func (m *Machine) joinPurchase(order, origin uint32, tickets ticketSet) {
 	link := func(from, to uint32, relation holdfast.Relation, tickets ticketSet) {
 		own := s.eventOf(s.orders.At(from))
 		other := s.eventOf(s.orders.At(to))
-		own.life.LinksToOtherDates = own.life.LinksToOtherDates || own != other
+		own.InShow.LinksToOtherDates = own.InShow.LinksToOtherDates || own != other
 		s.links.Append(&m.editDetails(from).Links, linkRecord{Order: s.orderID(to), AtMs: s.wallMs, Tickets: tickets,
 			Event: other.id, Code: s.orders.At(to).Code, Relation: relation})
 	}

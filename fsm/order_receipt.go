@@ -17,6 +17,12 @@ import (
 // serial: its position among all documents of its event, from 1. All else that a document shows is in the order, where
 // it never changes, or in a letterhead. See docs/decisions/0114-receipts-are-numbered-by-event.md.
 
+// receiptSeries numbers the receipts and credit notes of an event.
+type receiptSeries struct {
+	Issued      uint32       `cbor:"1,keyasint,omitzero"`
+	Letterheads []letterhead `cbor:"2,keyasint,omitempty"` // sorted by First
+}
+
 // A letterhead is what an event's documents show of its description. It applies from the serial First until the next
 // letterhead, and never changes.
 type letterhead struct {
@@ -98,7 +104,7 @@ func (l letterhead) showsSame(other letterhead) bool {
 
 // checkLetterheads refuses an update that would need one letterhead too many.
 func (m *Machine) checkLetterheads(e *event, u *update) *explanation {
-	if len(e.life.Letterheads) >= letterheadsEditable && !letterheadOf(e.spec).showsSame(letterheadOf(&u.next)) {
+	if len(e.Receipts.Letterheads) >= letterheadsEditable && !letterheadOf(e.spec).showsSame(letterheadOf(&u.next)) {
 		return conflict("seller", "what receipts show has changed %d times during the sale: keep the seller, the "+
 			"title, the time zone, and the names of prices and fees", letterheadsEditable)
 	}
@@ -108,29 +114,29 @@ func (m *Machine) checkLetterheads(e *event, u *update) *explanation {
 // nextReceipt returns the serial of the event's next document. It allocates only for the first one after a change of
 // the description.
 func (s *state) nextReceipt(e *event) uint32 {
-	all := e.life.Letterheads
-	e.life.Receipts++
+	all := e.Receipts.Letterheads
+	e.Receipts.Issued++
 	if len(all) > 0 && e.letterheadVersion == e.version && all[len(all)-1].Epoch == s.restoreEpoch {
-		return e.life.Receipts
+		return e.Receipts.Issued
 	}
 	next := letterheadOf(e.spec)
-	last := e.letterheadFor(e.life.Receipts)
-	next.First = e.life.Receipts
+	last := e.letterheadFor(e.Receipts.Issued)
+	next.First = e.Receipts.Issued
 	next.Epoch = s.restoreEpoch
 	next.SeriesAfter = last.SeriesAfter
 	if next.Epoch != last.Epoch {
 		next.SeriesAfter = next.First - 1
 	}
 	if len(all) == 0 || len(all) < letterheadsMax && (next.Epoch != last.Epoch || !next.showsSame(*last)) {
-		e.life.Letterheads = append(slices.Clip(all), next)
+		e.Receipts.Letterheads = append(slices.Clip(all), next)
 	}
 	e.letterheadVersion = e.version
-	return e.life.Receipts
+	return e.Receipts.Issued
 }
 
 // letterheadFor returns the letterhead of a document, or an empty one if there is none.
 func (e *event) letterheadFor(serial uint32) *letterhead {
-	all := e.life.Letterheads
+	all := e.Receipts.Letterheads
 	if after := sort.Search(len(all), func(i int) bool { return all[i].First > serial }); after > 0 {
 		return &all[after-1]
 	}

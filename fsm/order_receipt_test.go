@@ -138,7 +138,7 @@ func TestAReceiptNeverChanges(t *testing.T) {
 		t.Errorf("the receipt was %+v, and is %+v", before, all[0])
 	}
 	equal(t, "the address on the credit note", all[1].SellerAddress, "2 New Street")
-	equal(t, "letterheads", len(s.m.event(theEvent).life.Letterheads), 3)
+	equal(t, "letterheads", len(s.m.event(theEvent).Receipts.Letterheads), 3)
 }
 
 // Buyers may have documents of the lost time, whose numbers must not be given again.
@@ -168,13 +168,13 @@ func TestLetterheadsHaveALimit(t *testing.T) {
 }
 
 func TestCheckFindsEveryInjectedReceiptFault(t *testing.T) {
-	life := func(m *Machine) *eventLife { return &m.event(theEvent).life }
+	series := func(m *Machine) *receiptSeries { return &m.event(theEvent).Receipts }
 	refund := func(m *Machine) *entryRecord { return m.state.entries.Edit(1) }
 	for _, c := range []struct {
 		want  string // part of the violation's text
 		plant func(*Machine)
 	}{
-		{"has given 3 numbers", func(m *Machine) { life(m).Receipts++ }},
+		{"has given 3 numbers", func(m *Machine) { series(m).Issued++ }},
 		{"has the serial 3", func(m *Machine) { refund(m).Receipt++ }},
 		{"has the serial 1", func(m *Machine) { refund(m).Receipt-- }},
 		{"is older than", func(m *Machine) {
@@ -186,8 +186,8 @@ func TestCheckFindsEveryInjectedReceiptFault(t *testing.T) {
 			refund(m).Kept[2] = taxedSum{}
 			refund(m).Credit[2] = taxedSum{Minor: -201}
 		}},
-		{"leaves a gap", func(m *Machine) { life(m).Letterheads[0].SeriesAfter++ }},
-		{"no letterhead", func(m *Machine) { life(m).Letterheads = nil }},
+		{"leaves a gap", func(m *Machine) { series(m).Letterheads[0].SeriesAfter++ }},
+		{"no letterhead", func(m *Machine) { series(m).Letterheads = nil }},
 	} {
 		s := newCheckout(t, twoRates, func(spec *eventspec.Spec) { spec.PaymentRules.ExtraTax = eventspec.OwnRate{} })
 		s.must(holdfast.OK, ofSeats(s.paidOrder("pi", 0, 10), 10))

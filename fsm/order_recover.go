@@ -96,7 +96,7 @@ func (e *event) parsePurchase(b []byte) (p purchase, ok bool) {
 // for new holds do not apply, because the buyer has passed them once. It returns false and changes nothing if a seat is
 // sold or blocked, a day is full, or the amount is not the one that the purchase costs.
 func (m *Machine) recoverPurchase(e *event, c *command.ReportUnmatchedPayment) bool {
-	if !m.state.pausedAfterRestore || !c.Captured || e.life.Over || e.spec.Status == eventspec.StatusCancelled ||
+	if !m.state.pausedAfterRestore || !c.Captured || e.Life.Over || e.spec.Status == eventspec.StatusCancelled ||
 		e.saleState == holdfast.SaleDraft || c.Hold.IsZero() || c.Attempt > holdfast.AttemptsMax ||
 		m.findAttempt(c.Hold, c.Attempt) != 0 {
 		return false

@@ -43,7 +43,7 @@ func (all *orderSweeps) refunding() bool {
 
 // possibleSweeps returns the sweeps that a snapshot stores. Only an event with messages can have the last one.
 func (e *event) possibleSweeps() []orderSweep {
-	if len(e.life.Messages) == 0 {
+	if len(e.Notices.Messages) == 0 {
 		return e.orderSweeps[:len(e.orderSweeps)-1]
 	}
 	return e.orderSweeps[:]

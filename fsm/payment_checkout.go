@@ -24,7 +24,7 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 	h := m.state.holds.At(slot)
 	repeated := c.Attempt == h.Attempt
 	switch {
-	case e.life.Over && h.State == holdfast.HoldSold && m.state.orders.At(h.Order).State == holdfast.OrderUnpaid:
+	case e.Life.Over && h.State == holdfast.HoldSold && m.state.orders.At(h.Order).State == holdfast.OrderUnpaid:
 		return holdfast.EventClosed // all holds have ended
 	case m.state.buyers.At(h.Buyer).ID != c.Buyer:
 		return holdfast.HoldNotYours

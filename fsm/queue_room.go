@@ -18,7 +18,7 @@ import (
 
 // usesQueueOf reports whether the event has no queue of its own, and fits that of another date.
 func (e *event) usesQueueOf(room *event) bool {
-	return e.queue == nil && room.queue != nil && e.life.Season == room.life.Season && e.audience == room.audience &&
+	return e.queue == nil && room.queue != nil && e.InShow.Season == room.InShow.Season && e.audience == room.audience &&
 		e.queueSpec.SameDrawSettings(&room.queueSpec)
 }
 
@@ -50,14 +50,14 @@ func (s *state) datesIn(room *event) iter.Seq[*event] {
 	}
 }
 
-// seasonOfNewDate returns eventLife.Season for an event that was just created.
+// seasonOfNewDate returns showMembership.Season for an event that was just created.
 func (s *state) seasonOfNewDate(e *event) holdfast.EventID {
 	for _, index := range slices.Backward(e.otherDates) {
 		if date := s.events[index]; date.saleState != holdfast.SaleClosed {
-			return date.life.Season
+			return date.InShow.Season
 		}
 	}
-	if e.life.FirstDate == 0 {
+	if e.InShow.FirstDate == 0 {
 		return 0
 	}
 	return e.id

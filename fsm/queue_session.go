@@ -474,7 +474,7 @@ const entryRetentionMs = 24 * 60 * 60 * 1000
 // All dates that could share the queue must be closed for good, so that no entry is used twice.
 func (s *state) purgesEntries(e *event) bool {
 	maySell := func(index uint16) bool {
-		return s.events[index].life.Season == e.life.Season && !s.events[index].closedForGood()
+		return s.events[index].InShow.Season == e.InShow.Season && !s.events[index].closedForGood()
 	}
 	return e.closedForGood() && s.wallMs-e.queue.saleClosedMs >= entryRetentionMs && !slices.ContainsFunc(e.otherDates, maySell)
 }

@@ -38,14 +38,14 @@ func (s *state) indexNewOrder(slot uint32) {
 // too. For an event in memory, Machine.orderByCode finds those, which saves each sale the work.
 func (s *state) indexOf(e *event, offloaded bool) *orderindex.Index {
 	x := new(orderindex.New())
-	x.LastChange = e.life.ArrivalChange
+	x.LastChange = e.Residence.ArrivalChange
 	if len(e.orders) > 0 {
 		x.AddEvent(e.spec.Organization, e.id)
 	}
 	for position, slot := range e.orders {
 		o := s.orders.At(slot)
 		name := orderindex.Order{Event: e.id, Position: uint32(position)}
-		if o.Change > e.life.ArrivalChange { // earlier changes stay in the feed of the shard that made them
+		if o.Change > e.Residence.ArrivalChange { // earlier changes stay in the feed of the shard that made them
 			x.AddChange(e.spec.Organization, orderindex.Change{Number: o.Change, Order: name})
 		}
 		s.indexAddresses(x, o, name)

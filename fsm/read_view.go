@@ -108,9 +108,9 @@ func (m *Machine) eventView(e *event) view.Event {
 	v := view.Event{
 		EventRef: e.ref(), Sale: e.saleState, Version: e.version, Revision: e.revision, Spec: *e.spec,
 		GrowthSteps: e.units.GrowthSteps(), Prices: e.spec.PriceList(m.state.wallMs, e.units.TakenInTier),
-		Holds: int(e.holdCount), Orders: len(e.orders), Waitlisted: len(e.waitlist), Over: e.life.Over,
+		Holds: int(e.holdCount), Orders: len(e.orders), Waitlisted: len(e.waitlist), Over: e.Life.Over,
 		Offloaded: m.offloaded,
-		Dates:     m.state.datesOf(e), FirstDate: e.life.FirstDate,
+		Dates:     m.state.datesOf(e), FirstDate: e.InShow.FirstDate,
 		Suspended: m.state.pausedAfterRestore, AccountDisconnected: m.state.lacksAccount(e),
 	}
 	for i, price := range v.Prices {
@@ -289,7 +289,7 @@ func (m *Machine) EventsWithQueue() (all []QueuedEvent) {
 		if !e.queueSpec.Enabled || e.spec.Status == eventspec.StatusDraft || m.state.roomOf(e) != e {
 			continue
 		}
-		if leading := m.state.leadingDate(e); !leading.life.Over {
+		if leading := m.state.leadingDate(e); !leading.Life.Over {
 			all = append(all, QueuedEvent{ID: e.id, Sale: leading.saleState, Suspended: m.state.pausedAfterRestore,
 				Rules: e.queueRules(), Queue: m.state.queueView(e)})
 			q := e.queue

@@ -1,9 +1,5 @@
 package fsm
 
-// This file joins the dates of a show. Each date is an event of its own, and the directory puts them all on one shard.
-// They count a buyer's tickets and the uses of codes together. order_exchange.go exchanges tickets between them. See
-// docs/decisions/0076-dates-of-a-show.md.
-
 import (
 	"cmp"
 	"iter"
@@ -15,6 +11,21 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/internal/accesscode"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
+
+// This file joins the dates of a show. Each date is an event of its own, and the directory puts them all on one shard.
+// They count a buyer's tickets and the uses of codes together. order_exchange.go exchanges tickets between them. See
+// docs/decisions/0076-dates-of-a-show.md.
+
+// showMembership relates an event to the other dates of its show.
+type showMembership struct {
+	// FirstDate is the event with which the show began; 0 if that is this one.
+	FirstDate holdfast.EventID `cbor:"1,keyasint,omitzero"`
+	// Season is the first of the dates that were on sale together with this one; 0 if that is the show's first. Only they
+	// can share a waiting room, so that a revival gets a new draw.
+	Season holdfast.EventID `cbor:"2,keyasint,omitzero"`
+	// LinksToOtherDates is true once one of its orders has a link to an order of another date: see order_links.go.
+	LinksToOtherDates bool `cbor:"3,keyasint,omitzero"`
+}
 
 // showTable has the ids of the dates of each show that has several, in rising order. It includes offloaded dates, and
 // no deleted ones. It is replaced, never changed, so views can share it.
@@ -125,7 +136,7 @@ func (m *Machine) firstDateOf(key eventspec.ShowKey) holdfast.EventID {
 		return 0
 	}
 	if e := m.event(dates[0]); e != nil {
-		return cmp.Or(e.life.FirstDate, e.id)
+		return cmp.Or(e.InShow.FirstDate, e.id)
 	}
 	return cmp.Or(m.Cold(dates[0]).firstDate, dates[0])
 }
@@ -158,7 +169,7 @@ func (m *Machine) coldDatesFor(e *event, kind command.Kind) []holdfast.EventID {
 		return nil
 	}
 	isForShow := kind == command.KindFor[command.PutShow]() || kind == command.KindFor[command.MoveEvent]()
-	if !isForShow && e.saleState == holdfast.SaleClosed && (kind.IsShopping() || !e.life.LinksToOtherDates) {
+	if !isForShow && e.saleState == holdfast.SaleClosed && (kind.IsShopping() || !e.InShow.LinksToOtherDates) {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(m.state.datesOf(e)), func(id holdfast.EventID) bool {

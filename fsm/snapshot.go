@@ -110,7 +110,7 @@ func (e *event) write(f *frame.Writer) {
 	f.Record()
 	f.U16(e.termsVersion)
 	e.units.Write(f)
-	e.life.write(f)
+	e.topicRecords.write(f)
 	f.Record()
 	for _, a := range e.possibleSweeps() {
 		f.U32(a.next)
@@ -252,7 +252,7 @@ func readEvent(f *frame.Reader) *event {
 		f.Fail("event %d is %s", e.id, e.saleState)
 	}
 	e.units.Read(f, &spec)
-	e.life.read(f)
+	e.topicRecords.read(f)
 	for i := range e.possibleSweeps() {
 		e.orderSweeps[i] = orderSweep{f.U32(), f.U32()}
 	}

@@ -438,11 +438,11 @@ func TestRestoreSurvivesEveryFlippedBit(t *testing.T) {
 	}
 }
 
-func TestRestoreRefusesALifeThatWouldBeWrittenDifferently(t *testing.T) {
+func TestRestoreRefusesRecordsThatWouldBeWrittenDifferently(t *testing.T) {
 	sale, _ := aRandomSale(t, 4, 40)
 	whole := snapshot(t, sale.m)
-	life := codec.Append(nil, &sale.m.state.events[0].life)
-	firstReceipt := bytes.Index(whole, life) + bytes.Index(life, []byte{1, 1}) + 1 // of the letterhead; a 0 is left out
+	records := codec.Append(nil, &sale.m.state.events[0].topicRecords)
+	firstReceipt := bytes.Index(whole, records) + bytes.Index(records, []byte{1, 1}) + 1 // of the letterhead; a 0 is left out
 	b := corrupt(whole, firstReceipt-len(snapshotMagic)-4, []byte{1})
 	if _, err := Restore(Config{Shard: 3}, bytes.NewReader(b)); err == nil || !strings.Contains(err.Error(), "encoded") {
 		t.Errorf("got %v, want an error about the encoding", err)

@@ -27,7 +27,7 @@ func (s *state) returnableTickets(order uint32) ticketSet {
 }
 
 // isCalledOff reports whether the event is over or cancelled, so that no ticket gets another seat.
-func (e *event) isCalledOff() bool { return e.life.Over || e.spec.Status == eventspec.StatusCancelled }
+func (e *event) isCalledOff() bool { return e.Life.Over || e.spec.Status == eventspec.StatusCancelled }
 
 // addActionsToView sets the actions of an order's view, which has its tickets and transfers, and their deadlines.
 func (s *state) addActionsToView(order uint32, details *orderDetails, v *holdfast.Order) {

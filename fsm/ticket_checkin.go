@@ -97,7 +97,7 @@ func (s *state) usedTickets(o *orderRecord) (used, inside ticketSet) {
 
 // emptyHouse makes all scans so far count no longer, because the event takes place on another day.
 func (m *Machine) emptyHouse(e *event) {
-	e.life.EmptiedMs = m.state.wallMs
+	e.Life.EmptiedMs = m.state.wallMs
 	for slot := range uint32(e.scans.Slots()) {
 		x := e.scans.Edit(slot + 1)
 		x.Earlier = true
@@ -179,7 +179,7 @@ func (m *Machine) scan(c *command.Scan) holdfast.Outcome {
 	}
 	var ticket uint32
 	x.Verdict, ticket = m.verdictOf(e, c, x.AtMs)
-	x.Earlier = x.AtMs < e.life.EmptiedMs
+	x.Earlier = x.AtMs < e.Life.EmptiedMs
 	late := c.OfflineMs != 0 && ticket != 0 && m.judgeAtItsTime(e, &x)
 	if c.OfflineMs != 0 {
 		x.markOffline()
@@ -601,11 +601,11 @@ func (c *checker) checkScans() {
 			if x.AtMs > s.wallMs || x.GivenUp && !x.Known || x.Verdict.Passes() && (!x.Known || x.Out != (x.Verdict == holdfast.ScanGoodbye)) {
 				c.require(false, RuleEntersOnce, "%s is impossible: %+v", x.ID, *x)
 			}
-			if int(x.Author) > len(e.life.Cashiers) {
+			if int(x.Author) > len(e.Cashiers) {
 				c.require(false, RuleIndex, "%s has the unknown author %d", x.ID, x.Author)
 			}
 			admittedOnline := x.Verdict == holdfast.ScanWelcome && !x.Offline && want != nil
-			if admittedOnline && slot > e.life.ScansUnderOtherDays && !e.wasOutBefore(want, x) {
+			if admittedOnline && slot > e.Life.ScansUnderOtherDays && !e.wasOutBefore(want, x) {
 				c.require(false, RuleEntersOnce, "%s admitted %s, which was inside", x.ID, x.Ticket)
 			}
 		}

@@ -17,7 +17,7 @@ func (m *Machine) judgeAtItsTime(e *event, x *scanRecord) bool {
 	default:
 		return false
 	}
-	if e.spec.IsOver(x.AtMs) || e.spec.Status == eventspec.StatusCancelled && x.AtMs >= e.life.CancelledMs {
+	if e.spec.IsOver(x.AtMs) || e.spec.Status == eventspec.StatusCancelled && x.AtMs >= e.Life.CancelledMs {
 		return false
 	}
 	order, _ := m.findScannedTicket(e, x.Ticket)
